@@ -7,7 +7,7 @@ import type { KubeletSettings } from './arguments/kubelet-settings.js'
 import type { SchedulerSettings } from './arguments/scheduler-configuration.js'
 import type { BackupOptions } from './backup-options.js'
 
-/** What createCluster() takes. Everything has a default. */
+/** Options of createCluster(). All are optional. */
 export interface ClusterOptions extends ComponentArguments {
   /** Name of the cluster and of its kubeconfig context (`troupe-<name>`). Default 'troupe'. A DNS label. */
   readonly name?: string
@@ -19,30 +19,27 @@ export interface ClusterOptions extends ComponentArguments {
   readonly replicas?: number
   /** Address the API server listens on. Default 127.0.0.1. */
   readonly host?: string
-  /** Port of the API server; 0 takes any that is free. Default 0. */
+  /** Port of the API server; 0 picks a free one. Default 0. */
   readonly port?: number
   /**
-   * API servers over the one store, 1 to 5, each on a port of its own: server i on `port` + i - 1. `cluster.servers` has their
-   * URLs; the cluster's own components and the kubeconfig use the first. Default 1.
+   * Number of API servers, 1 to 5, on consecutive ports from `port`. `cluster.servers` lists their URLs. The kubeconfig uses the first.
+   * Default 1.
    */
   readonly apiServers?: number
-  /**
-   * Serves etcd's API, in TLS: replica i of the store listens on this port + i - 1; 0 takes any that are free. `cluster.etcd` says where.
-   * Default: not at all.
-   */
+  /** Serves the etcd API over TLS, one port per replica starting here; 0 picks free ports. See `cluster.etcd`. Off by default. */
   readonly etcdPort?: number
   /**
-   * Keeps everything in an etcd of your own in place of the cluster's replicas. It must answer when the cluster starts. Default: the
-   * replicas. Excludes `replicas`, `etcdPort` and `backup`.
+   * Uses an external etcd instead of the built-in store. It must be reachable at start. Cannot be combined with `replicas`, `etcdPort`
+   * or `backup`.
    */
   readonly store?: { readonly etcd: ExternalEtcd }
   /** Where the cluster keeps its state. Without it the cluster is ephemeral: a temporary directory that stop() removes. */
   readonly dataDir?: string
   /** A kubeconfig file to write for this cluster, 0600. Without it only the one in the data directory is written. */
   readonly kubeconfig?: string
-  /** Decides all chance of the cluster's actors but keys and what the machine's own timing brings. */
+  /** Seeds the actors' random number generators. Key generation and thread timing are not seeded. */
   readonly seed?: string
-  /** Stops the cluster, and while it starts gives up. */
+  /** Aborting it cancels the start, or stops the running cluster. */
   readonly signal?: AbortSignal
   /** An actor whose event loop stands still is ended within so many milliseconds; 0: never. Default 500. */
   readonly hangMs?: number
@@ -51,18 +48,18 @@ export interface ClusterOptions extends ComponentArguments {
    * actor that does nothing, about 10 MiB. Default: one in all, for every role but the API server; 0: none.
    */
   readonly spares?: number
-  /** Names or roles of actors, `*` is any text, that run in processes of their own: a kill is a kill -9. Default none. */
+  /** Actor names or roles (`*` is a wildcard) to run as child processes, so that a kill is a real SIGKILL. Default none. */
   readonly processes?: readonly string[]
-  /** Raft's clock: 'default' (heartbeat 50 ms, election 500 ms) or 'fast' (10 ms, 100 ms). */
+  /** Raft timing: 'default' (heartbeat 50 ms, election 500 ms) or 'fast' (10 ms, 100 ms). */
   readonly raftProfile?: 'default' | 'fast'
   /**
-   * Serves Chaos Mesh's kinds and ChaosPlan, and carries out what is applied of them: `kubectl apply -f podchaos.yaml`. Default
-   * false; `cluster.chaos.install()` does it later.
+   * Installs the Chaos Mesh and ChaosPlan CRDs and runs the experiments applied to them. Default false; `cluster.chaos.install()` does
+   * the same later.
    */
   readonly chaos?: boolean
-  /** Snapshots of the store into a directory, every so often: docs/guides/backup.md. Default none. */
+  /** Writes periodic store snapshots to a directory; see docs/guides/backup.md. Off by default. */
   readonly backup?: BackupOptions
-  /** Gets every log record of every actor. Without it the cluster says nothing. */
+  /** Receives the log records of all actors. Without it the cluster prints nothing. */
   readonly onLog?: (record: {
     at: number
     level: string
@@ -72,15 +69,15 @@ export interface ClusterOptions extends ComponentArguments {
   }) => void
 }
 
-/** An etcd of one's own, and what it takes to be let in: files in PEM, as `cluster.etcd` names them. */
+/** Connection settings for an external etcd. `ca`, `certificate` and `key` are paths of PEM files. */
 export interface ExternalEtcd {
   /** URLs of its members: https://host:port, or http://host:port. */
   readonly endpoints: readonly string[]
-  /** Who vouches for the members. Default: whom the machine trusts. */
+  /** CA bundle used to verify the etcd servers. Default: the system's trusted CAs. */
   readonly ca?: string
   readonly certificate?: string
   readonly key?: string
-  /** Before every key, so that clusters can share one etcd. Default '': keys are those of a kube-apiserver, /registry/... */
+  /** Prefix for every key, so that clusters can share one etcd. Default '': keys start with /registry/, as upstream. */
   readonly prefix?: string
 }
 
@@ -180,19 +177,19 @@ const nodesMax = 250
 const sparesMax = 4
 const apiServersMax = 5
 
-/** Codes of what createCluster() itself refuses. */
+/** Error codes of createCluster(). */
 export type ClusterErrorCode =
-  /** An option is out of range, or a flag is not known or has no meaning here. */
+  /** An option is out of range, or a component flag is unknown or unsupported. */
   | 'InvalidOption'
-  /** A configuration file cannot be read, or says what it must not. */
+  /** A configuration file is unreadable or invalid. */
   | 'FileUnusable'
-  /** The data directory belongs to a cluster that runs. */
+  /** A running cluster is using the data directory. */
   | 'DataDirInUse'
-  /** The data directory cannot be written, or holds something that is no cluster's. */
+  /** The data directory is not writable, or contains other data. */
   | 'DataDirUnusable'
-  /** The API server's address cannot be had. */
+  /** The API server cannot listen on its address. */
   | 'ListenFailed'
-  /** The etcd that `store` names does not answer, or refuses. */
+  /** The external etcd is unreachable or rejects the connection. */
   | 'StoreUnreachable'
   /** The cluster did not become ready. */
   | 'StartFailed'
@@ -256,9 +253,9 @@ function externalEtcdOf({ store, replicas, etcdPort, backup }: ClusterOptions): 
     refuse('store.etcd.endpoints', endpoints, "etcd's URLs, each as https://HOST:PORT or http://HOST:PORT")
   if ((certificate === undefined) !== (key === undefined))
     refuse('store.etcd', { certificate, key }, 'a certificate and its key, or neither')
-  if (replicas !== undefined) refuse('replicas', replicas, 'absent where the store is an etcd of its own')
-  if (etcdPort !== undefined) refuse('etcdPort', etcdPort, 'absent where the store is an etcd of its own')
-  if (backup) refuse('backup', backup, 'absent where the store is an etcd of its own: etcdctl snapshot save writes one')
+  if (replicas !== undefined) refuse('replicas', replicas, 'omitted with an external etcd')
+  if (etcdPort !== undefined) refuse('etcdPort', etcdPort, 'omitted with an external etcd')
+  if (backup) refuse('backup', backup, 'omitted with an external etcd; use etcdctl snapshot save')
   return store.etcd
 }
 

@@ -109,7 +109,7 @@ export const packages: Readonly<Record<string, string>> = {
   re2js: '^src/api/cel/functions/regex[.]ts$',
   yaml: '^src/api/codec/yaml[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',
-  commander: '^src/cli/main[.]ts$',
+  commander: '^src/cli/(main|program/[^/]+)[.]ts$',
   '@noble/hashes': '^src/api/discovery/storage-version-hash[.]ts$',
   protobufjs: '^src/api/(codec/protobuf|openapi/gnostic)[^/]*[.]ts$',
   picocolors: '^src/cli/',

@@ -44,7 +44,7 @@ t.test('a bad command line exits with 2', async (t) => {
     [['up', '--runtime', 'docker'], /Allowed choices are process, sim, auto/],
     [['up', '--name', 'Not A Name', '--ephemeral'], /name is "Not A Name", it must be/],
     [['up', '--port', '65536', '--ephemeral'], /port is 65536, it must be/],
-    [['up', '--ephemeral', '--data-dir', dataDir], /exclude each other/],
+    [['up', '--ephemeral', '--data-dir', dataDir], /cannot be used together/],
     [['dance'], /unknown command 'dance'/],
     [['kill'], /missing required argument 'actor'/],
   ]

@@ -57,11 +57,11 @@ const allocation = { MALLOC_MMAP_THRESHOLD_: '131072' }
 export async function up(given: UpOptions, command: readonly string[]): Promise<number> {
   const options = given.config === undefined ? given : await withConfigFile(given)
   if (options.dataDir && options.ephemeral)
-    throw new CodedError('InvalidOption', 'Cannot start a cluster: --data-dir and --ephemeral exclude each other')
+    throw new CodedError('InvalidOption', 'Cannot start a cluster: --data-dir and --ephemeral cannot be used together')
   if (options.restore !== undefined && (options.ephemeral || command.length > 0))
     throw new CodedError('InvalidOption', 'Cannot start a cluster: --restore needs a data directory to restore to')
   if (options.restore !== undefined && options.store !== undefined)
-    throw new CodedError('InvalidOption', 'Cannot start a cluster: --restore fills a store of its own, and --store names another')
+    throw new CodedError('InvalidOption', 'Cannot start a cluster: --restore works only with the built-in store, not with --store')
   if (command.length > 0) return runCommand(options, command)
   const running = await find(options.name)
   if (running) {

@@ -1,0 +1,21 @@
+/** Commands that inspect and control a running cluster. */
+import type { Command } from 'commander'
+import { clusterName, type Run } from './arguments.js'
+
+export function addInspect(program: Command, run: Run): void {
+  const inspecting = (verb: 'down' | 'status' | 'ps' | 'kubeconfig', description: string) => {
+    const command = program.command(verb).description(description).addOption(clusterName())
+    if (verb === 'status' || verb === 'ps') command.option('--json', 'Print JSON')
+    command.action((options) => run(async () => (await import('../commands/inspect.js'))[verb](options)))
+  }
+  inspecting('down', 'Stop a cluster and wait for it to exit; succeeds if it is not running')
+  inspecting('status', 'Show the state and addresses of a cluster')
+  inspecting('ps', 'List actors with their state, restarts and resource use')
+  inspecting('kubeconfig', 'Print the administrator kubeconfig')
+  program
+    .command('kill')
+    .description('Kill an actor; its supervisor restarts it')
+    .argument('<actor>', 'Actor name, from troupe ps')
+    .addOption(clusterName())
+    .action((actor: string, options) => run(async () => (await import('../commands/inspect.js')).kill(options, actor)))
+}

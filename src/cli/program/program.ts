@@ -1,0 +1,35 @@
+/** The command tree. It supplies both `--help` and the command tables of docs/reference/cli.md. */
+import { readFileSync } from 'node:fs'
+import { Command } from 'commander'
+import type { Run } from './arguments.js'
+import { addChaos } from './chaos.js'
+import { addInspect } from './inspect.js'
+import { addSim } from './sim.js'
+import { addStore } from './store.js'
+import { addStudy } from './study.js'
+import { addTrace } from './trace.js'
+import { addUp } from './up.js'
+
+/** Found from dist/src/cli/program/. */
+function version(): string {
+  return (JSON.parse(readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8')) as { version: string }).version
+}
+
+export function buildProgram(run: Run): Command {
+  const program = new Command('troupe')
+    .description('Run a Kubernetes cluster in one process. Every component is a supervised actor that you can kill.')
+    .version(version(), '-V, --version', 'Print the version')
+    .helpOption('-h, --help', 'Show help')
+    .helpCommand('help [command]', 'Show help for a command')
+    .showHelpAfterError('(Run with --help for usage.)')
+    .exitOverride()
+    .enablePositionalOptions()
+  addUp(program, run)
+  addInspect(program, run)
+  addSim(program, run)
+  addChaos(program, run)
+  addTrace(program, run)
+  addStudy(program, run)
+  addStore(program, run)
+  return program
+}

@@ -1,0 +1,45 @@
+/** `troupe step` and the subcommands of `troupe study`. */
+import type { Command } from 'commander'
+import type { Run } from './arguments.js'
+
+export function addStudy(program: Command, run: Run): void {
+  program
+    .command('step')
+    .description('Step through a simulation interactively: choose events, go back, fork and inspect state')
+    .option('--seed <seed>', "Random seed (default: 1, or the lesson's seed)")
+    .option('--scenario <name>', 'Built-in scenario, as in troupe sim')
+    .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
+    .option('--strategy <name>', 'Order events with this strategy, as in troupe sim')
+    .option('--schedule <decisions>', 'Replay the scheduling decisions printed by a failed run')
+    .option('--plan <file>', 'Fault plan (a file or inline JSON) to use instead of random faults')
+    .option('--mutant <names...>', 'Enable planted bugs, to test the checkers')
+    .option('--lesson <name>', 'Step through a lesson from troupe study list')
+    .option('--fixed', 'Use the corrected version of the lesson')
+    .option('--json', 'Print one JSON object per command')
+    .action((options) => run(async () => (await import('../commands/step.js')).step(options)))
+  const study = program.command('study').description('Run concurrency lessons, each with a bug, a question and a checker')
+  const commands = () => import('../commands/study.js')
+  study
+    .command('list', { isDefault: true })
+    .description('List the lessons')
+    .option('--json', 'Print JSON')
+    .action((options) => run(async () => (await commands()).list(options)))
+  study
+    .command('run')
+    .description('Run a lesson; exits 1 if its checker finds a violation')
+    .argument('<name>', 'Lesson name')
+    .option('--fixed', 'Use the corrected version of the lesson')
+    .option('--seed <seed>', "Override the lesson's seed")
+    .option('--schedule <decisions>', 'Replay the scheduling decisions printed by "where" in troupe step')
+    .option('--trace <file>', 'Write the trace; the extension sets the format: .ndjson, .html, .json (Perfetto), .shiviz, .mmd or .txt')
+    .option('--json', 'Print JSON')
+    .action((name: string, options) => run(async () => (await commands()).run(name, options)))
+  study
+    .command('diagram')
+    .description("Print a lesson's sequence diagram in Mermaid syntax")
+    .argument('<name>', 'Lesson name')
+    .option('--fixed', 'Use the corrected version of the lesson')
+    .option('--seed <seed>', "Override the lesson's seed")
+    .option('--schedule <decisions>', 'Replay the scheduling decisions printed by "where" in troupe step')
+    .action((name: string, options) => run(async () => (await commands()).diagram(name, options)))
+}

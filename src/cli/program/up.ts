@@ -1,0 +1,51 @@
+/** Options of `troupe up`. */
+import { type Command, Option } from 'commander'
+import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
+
+export function addUp(program: Command, run: Run): void {
+  program
+    .command('up')
+    .description('Start a cluster, or run a command given after -- against a temporary cluster')
+    .addOption(clusterName())
+    .option('--nodes <n>', 'Number of nodes', integer, 3)
+    .addOption(new Option('--runtime <kind>', 'Container runtime').choices(['process', 'sim', 'auto']).default('process'))
+    .option('--port <port>', 'API server port; 0 reuses the previous port or picks a free one', integer, 0)
+    .option('--apiservers <n>', 'Number of API servers, on consecutive ports from --port (default: 1)', integer)
+    .option('--etcd-port <port>', 'Serve the etcd API, one port per replica starting here; 0 picks free ports', integer)
+    .option('--store <store>', 'Use an external etcd instead of the built-in store: etcd=URL[,URL...]')
+    .option('--etcd-cafile <file>', 'With --store: CA bundle (PEM) used to verify the etcd servers')
+    .option('--etcd-certfile <file>', 'With --store: client certificate (PEM) for etcd')
+    .option('--etcd-keyfile <file>', 'With --store: client key (PEM) for etcd')
+    .option('--data-dir <dir>', 'Data directory (default: $XDG_DATA_HOME/troupe/NAME)')
+    .option('--ephemeral', 'Use a temporary data directory and delete it on exit')
+    .option('--kubeconfig <file>', 'Also write the kubeconfig to this file')
+    .option('--chaos', 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them')
+    .option('--config <file>', 'Configuration file (YAML); command-line options override it')
+    .option('--kube-apiserver-arg <name=value>', 'Set a kube-apiserver flag (repeatable)', collected, [])
+    .option('--kube-controller-manager-arg <name=value>', 'Set a kube-controller-manager flag (repeatable)', collected, [])
+    .option('--kube-scheduler-arg <name=value>', 'Set a kube-scheduler flag (repeatable)', collected, [])
+    .option('--kubelet-arg <name=value>', 'Set a kubelet flag on all nodes (repeatable)', collected, [])
+    .option('--kube-proxy-arg <name=value>', 'Set a kube-proxy flag on all nodes (repeatable)', collected, [])
+    .option(
+      '--disable <actors>',
+      'Components to leave out, separated by commas: scheduler, kubelet, proxy, dns, controllers, or controller names',
+      listed,
+      [],
+    )
+    .option('--restore <file>', 'Restore this store snapshot into an empty data directory before starting')
+    .option('--backup-dir <dir>', 'Write periodic store snapshots to this directory')
+    .option('--backup-interval <time>', 'With --backup-dir: time between snapshots (default: 1h)', duration)
+    .option('--backup-keep <n>', 'With --backup-dir: number of snapshots to keep (default: 24)', integer)
+    .option('-d, --detach', 'Run in the background and return when the cluster is ready')
+    .option('--json', 'Print the connection details as JSON')
+    .option('-q, --quiet', 'Do not print progress')
+    .option('-v, --verbose', 'Print all actor logs on stderr')
+    .argument('[command...]', 'Command to run with KUBECONFIG set; troupe exits with its status')
+    .passThroughOptions()
+    .action((command: string[], options, self: Command) =>
+      run(async () => {
+        const isGiven = (option: string) => self.getOptionValueSource(option) === 'cli'
+        return (await import('../commands/up.js')).up({ ...options, isGiven }, command)
+      }),
+    )
+}
