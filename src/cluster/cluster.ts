@@ -317,7 +317,7 @@ class Run {
 
   /** The host, its guest and the tree of all actors, of which none is started yet. */
   async #assemble(surroundings: Parameters<typeof topology>[1]): Promise<{ transport: Transport; supervisor: Supervisor }> {
-    const { onLog, hangMs = 500, seed = randomSeed(), spares, processes = [] } = this.#options
+    const { onLog, hangMs, seed = randomSeed(), spares, processes = [] } = this.#options
     const tree = withProcesses(topology(this.#settings, surroundings), processes)
     const host = createThreadHost({
       entryOf,

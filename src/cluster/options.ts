@@ -41,7 +41,10 @@ export interface ClusterOptions extends ComponentArguments {
   readonly seed?: string
   /** Aborting it cancels the start, or stops the running cluster. */
   readonly signal?: AbortSignal
-  /** An actor whose event loop stands still is ended within so many milliseconds; 0: never. Default 500. */
+  /**
+   * Milliseconds for which an actor's event loop may be blocked before the actor is restarted; 0 turns this off. Time spent waiting
+   * for a CPU does not count. Default 5,000, and 500 during an injected hang.
+   */
   readonly hangMs?: number
   /**
    * Spare threads to keep ready for each role: a successor that finds one starts at once. At most 4; each costs as much memory as an

@@ -23,24 +23,29 @@ export interface Readiness {
 }
 
 const pollMs = 15
+const pollMsMax = 500
+/** One round counts for at most this much of the timeout, so that a suspended machine does not fail its start on waking. */
+const roundMsMax = 10_000
 
 /** Resolves when all of it holds; rejects with 'StartFailed' after `timeoutMs`, or with the signal's reason. */
 export async function untilReady(readiness: Readiness, timeoutMs: number): Promise<void> {
   const { transport, client, clock, signal, onProgress } = readiness
-  const deadline = clock.monotonic() + timeoutMs
+  let waitedMs = 0
   const until = async (what: string, check: () => Promise<boolean>): Promise<void> => {
     let last = 'no answer yet'
     for (;;) {
       signal.throwIfAborted()
+      const began = clock.monotonic()
       try {
         if (await check()) return
         last = 'not yet'
       } catch (error) {
         last = messageOf(error)
       }
-      if (clock.monotonic() > deadline)
-        throw new CodedError('StartFailed', `Cannot start the cluster: ${what} within ${timeoutMs} ms: ${last}`)
-      await sleep(clock, pollMs, signal)
+      if (waitedMs > timeoutMs) throw new CodedError('StartFailed', `Cannot start the cluster: ${what} within ${timeoutMs} ms: ${last}`)
+      // A slow start is not slowed further by polling.
+      await sleep(clock, Math.min(pollMsMax, pollMs + waitedMs / 50), signal)
+      waitedMs += Math.min(clock.monotonic() - began, roundMsMax)
     }
   }
   await until('the API is not ready', async () => {

@@ -63,7 +63,7 @@ class StoreRun {
   #stopped: Promise<void> | undefined
 
   async start(options: StoreOptions): Promise<Store> {
-    const { hangMs = 500, seed = randomSeed(), onLog, signal, etcdPort = 0, name, replicas, host: address, raftProfile } = options
+    const { hangMs, seed = randomSeed(), onLog, signal, etcdPort = 0, name, replicas, host: address, raftProfile } = options
     const given = { name, replicas, host: address, raftProfile }
     const said = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))
     const settings = resolveOptions({ ...said, etcdPort, nodes: 0, runtime: 'sim' })

@@ -4,6 +4,7 @@
  * its supervisor's decision.
  */
 
+import type { Timer } from '../base/clock.js'
 import type { ActorHealth } from './actor.js'
 import type { Address } from './address.js'
 import type { DeadLetterReport } from './dead-letters.js'
@@ -50,6 +51,9 @@ export interface ExitReason {
 /** How long an actor that has asked to be stopped may take to. */
 export const finishMs = 5_000
 
+/** By default an injected hang is ended after this time, on threads and in the simulator. */
+export const injectedHangMs = 500
+
 /** One started incarnation. */
 export interface Incarnation {
   readonly address: Address
@@ -63,6 +67,8 @@ export interface Incarnation {
   stop(timeoutMs: number): Promise<ExitReason>
   /** Ends it at once. Idempotent. */
   kill(type: 'killed' | 'hung' | 'out-of-memory', message: string): void
+  /** A timer that does not count the time for which the machine kept the actor from running. Absent in virtual time. */
+  deadline?(ms: number, run: () => void): Timer
   health(): Promise<ActorHealth>
   inspect(): Promise<unknown>
   /** Its dead letters: counts, and the last ones. */

@@ -11,7 +11,7 @@ import type { Behaviour } from '../kernel/behaviour.js'
 import type { MonitorEvent } from '../kernel/context.js'
 import { createFaultTable, type FaultTable } from '../kernel/fault-table.js'
 import type { FaultSpec } from '../kernel/faults.js'
-import { type ExitReason, type FaultHost, finishMs, type Host, type Incarnation, type StartSpec } from '../kernel/host.js'
+import { type ExitReason, type FaultHost, finishMs, type Host, type Incarnation, injectedHangMs, type StartSpec } from '../kernel/host.js'
 import type { HostInsight } from '../kernel/host-insight.js'
 import type { Link } from '../kernel/link.js'
 import { createOversight, type Oversight, type OversightOptions } from '../kernel/oversight.js'
@@ -126,9 +126,6 @@ export function createSimHost(options: SimHostOptions): SimHost {
     },
   }
 }
-
-/** How long a simulated event loop may stand still before its actor is ended, as the watchdog does on threads. */
-const hangMs = 500
 
 interface Stage extends SimHostOptions {
   readonly faults: FaultTable
@@ -300,9 +297,9 @@ class SimActor implements Incarnation {
     const ms = fault.forMs ?? Number.POSITIVE_INFINITY
     const id = `standing still/${this.address.name}`
     this.#actor?.fault({ id, layer: 'actor', type: 'pause' })
-    timeline.after(Math.min(ms, hangMs), `${this.address.name} stood still`, () => {
-      if (ms < hangMs) this.#actor?.heal(id)
-      else this.kill('hung', `the event loop stood still for ${hangMs} ms`)
+    timeline.after(Math.min(ms, injectedHangMs), `${this.address.name} stood still`, () => {
+      if (ms < injectedHangMs) this.#actor?.heal(id)
+      else this.kill('hung', `the event loop was blocked for ${injectedHangMs} ms`)
     })
   }
 

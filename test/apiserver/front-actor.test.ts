@@ -34,7 +34,7 @@ t.test('the API server in its thread', async (t) => {
   const host = createThreadHost({
     entryOf,
     seed: 'front-actor',
-    watchdog: { hangMs: 10_000 },
+    watchdog: {},
     heapMiBDefault: 512,
     onLog: (record) => (record.level === 'error' ? t.comment(JSON.stringify(record)) : undefined),
   })

@@ -42,7 +42,7 @@ const speaksHttp2 = args.includes('--http2')
 const connector = speaksHttp2 ? connectHttp2 : async (access: Access) => connect(access)
 
 async function main(others: readonly string[]): Promise<void> {
-  await using cluster = await createCluster({ hangMs: 5_000 })
+  await using cluster = await createCluster()
   const kubeconfigs = [cluster.kubeconfigPath, ...others]
   await runProgram(
     'api',

@@ -25,7 +25,7 @@ function runtimeServer(): number {
 }
 
 const before = resident('self')
-await using cluster = await createCluster({ hangMs: 5_000 })
+await using cluster = await createCluster()
 await new Promise((resolve) => setTimeout(resolve, restMs))
 const server = runtimeServer()
 const main: number[] = []

@@ -305,7 +305,7 @@ const lastKinds: readonly FaultType[] = ['disk-bit-flip', 'disk-misdirected-writ
 
 t.test('every kind, on live threads', async (t) => {
   t.same(Object.keys(live).sort(), [...faultTypes].sort(), 'no kind is left out')
-  const cluster = await startCluster(t, { nodes: 1, replicas: 5, runtime: 'sim', hangMs: 1_500, seed: 'kinds' })
+  const cluster = await startCluster(t, { nodes: 1, replicas: 5, runtime: 'sim', seed: 'kinds' })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
   let written = 0

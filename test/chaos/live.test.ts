@@ -34,7 +34,7 @@ const create = (api: Api, name: string) =>
   )
 
 t.test('chaos on threads', async (t) => {
-  const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', hangMs: 1_500, seed: 'chaos' })
+  const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', seed: 'chaos' })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
 

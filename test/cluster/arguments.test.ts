@@ -400,7 +400,6 @@ t.test('a store that cannot be decrypted is told of at once', async (t) => {
     nodes: 0,
     runtime: 'sim' as const,
     dataDir: join(directory, 'kept'),
-    hangMs: 5_000,
     kubeApiServer: { 'encryption-provider-config': config(letter) },
   })
   const first = await createCluster(options('A'))

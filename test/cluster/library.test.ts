@@ -16,7 +16,7 @@ const home = mkdtempSync(join(tmpdir(), 'troupe-library-'))
 process.env['TMPDIR'] = home
 t.teardown(() => rmSync(home, { recursive: true, force: true, maxRetries: 5 }))
 
-const small: ClusterOptions = { nodes: 1, runtime: 'sim', hangMs: 5_000 }
+const small: ClusterOptions = { nodes: 1, runtime: 'sim' }
 const left = () => readdirSync(home).filter((name) => name.startsWith('troupe-'))
 
 async function codeOf(call: Promise<unknown>): Promise<string> {
@@ -148,7 +148,7 @@ t.test('a start that is aborted leaves nothing', async (t) => {
   for (const step of ['directory', 'certificates', 'actors', 'api'] as const) {
     const abort = new AbortController()
     const reason = new Error('enough')
-    const starting = createCluster({ nodes: 1, hangMs: 5_000, signal: abort.signal }, (progress) => {
+    const starting = createCluster({ nodes: 1, signal: abort.signal }, (progress) => {
       if (progress.step === step) abort.abort(reason)
     })
     await t.rejects(starting, { code: 'Aborted', cause: reason }, `at its ${step}`)
@@ -156,7 +156,7 @@ t.test('a start that is aborted leaves nothing', async (t) => {
     t.equal(familyOf(process.pid).length, before, 'no process is left')
   }
   const abort = new AbortController()
-  const starting = createCluster({ nodes: 1, hangMs: 5_000, signal: abort.signal })
+  const starting = createCluster({ nodes: 1, signal: abort.signal })
   setImmediate(() => abort.abort())
   t.equal(await codeOf(starting), 'Aborted', 'while its directory is made')
   t.same(left(), [])

@@ -53,7 +53,7 @@ t.test('a cluster is degraded while an actor has failed too often, says so, and 
 })
 
 t.test('actors in processes of their own bear the same faults', async (t) => {
-  const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', hangMs: 1_500, processes: ['store-3', 'job-controller'] })
+  const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', processes: ['store-3', 'job-controller'] })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
   const actor = async (name: string) => (await cluster.actors()).find((one) => one.name === name)

@@ -53,7 +53,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
   const host = createThreadHost({
     entryOf: (entry) => new URL(`../../actors/${entry}.js`, import.meta.url),
     seed: 'proxy',
-    watchdog: { hangMs: 20_000 },
+    watchdog: {},
     heapMiBDefault: 256,
   })
   const start = async (name: string, endpoints: readonly number[], prefix = '') => {

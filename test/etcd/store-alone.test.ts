@@ -59,7 +59,7 @@ t.test('troupe store serve', { skip: noTool('etcdctl') }, async (t) => {
 })
 
 t.test('createStore()', async (t) => {
-  const store = await createStore({ replicas: 3, hangMs: 5_000, raftProfile: 'fast' })
+  const store = await createStore({ replicas: 3, raftProfile: 'fast' })
   t.teardown(() => store.stop())
   const { ca, certificate, key, endpoints } = store.etcd
   const [caPem = '', certificatePem = '', keyPem = ''] = await Promise.all([ca, certificate, key].map((file) => readFile(file, 'utf8')))
@@ -79,7 +79,7 @@ t.test('createStore()', async (t) => {
 
 t.test('a majority that has lost its data is told of at once, with the way out, and nothing is touched', async (t) => {
   const dataDir = join(home, 'lost')
-  await (await createStore({ dataDir, hangMs: 5_000, raftProfile: 'fast' })).stop()
+  await (await createStore({ dataDir, raftProfile: 'fast' })).stop()
   const damaged = new Map<string, Buffer>()
   for (const name of ['store-1', 'store-3']) {
     const [log = ''] = (await readdir(join(dataDir, name))).filter((file) => file.startsWith('wal-'))
@@ -89,7 +89,7 @@ t.test('a majority that has lost its data is told of at once, with the way out, 
     await writeFile(path, content)
     damaged.set(path, content)
   }
-  await t.rejects(createStore({ dataDir, hangMs: 5_000, raftProfile: 'fast' }), {
+  await t.rejects(createStore({ dataDir, raftProfile: 'fast' }), {
     code: 'StartFailed',
     message:
       /2 of 3 replicas cannot use.*\n {2}store-1: Cannot read.*\n {2}store-3: Cannot read.*\n.*troupe store snapshot save FILE --data-dir/s,

@@ -111,7 +111,7 @@ export async function onThreads(spec: SupervisorSpec, options: StageOptions, sce
   const host = createThreadHost({
     entryOf: (entry) => new URL(`../support/actors/${entry}.js`, import.meta.url),
     seed: '1',
-    watchdog: { hangMs: options.hangMs ?? 500 },
+    watchdog: { hangMs: options.hangMs },
     heapMiBDefault: 64,
     ...options.more,
     oversight: { ...options.oversight, onEvent: (event) => events.push(event) },

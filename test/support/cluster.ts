@@ -7,9 +7,9 @@ interface Teardown {
   teardown(end: () => Promise<unknown>): void
 }
 
-/** A cluster that lives as long as the test does. A loaded machine's pauses are no hangs: they are given 5 s. */
+/** A cluster that lives as long as the test does. */
 export async function startCluster(t: Teardown, options: ClusterOptions = {}): Promise<Cluster> {
-  const cluster = await createCluster({ hangMs: 5_000, ...options })
+  const cluster = await createCluster(options)
   t.teardown(() => cluster.stop())
   return cluster
 }

@@ -53,7 +53,7 @@ export async function etcdThreads(
   const host = createThreadHost({
     entryOf: () => new URL(entry, import.meta.url),
     seed: directory,
-    watchdog: { hangMs: 20_000 },
+    watchdog: {},
     heapMiBDefault: 512,
     ...(process.env['TROUPE_TEST_LOG'] ? { onLog: (record: unknown) => console.error(JSON.stringify(record)) } : {}),
   })

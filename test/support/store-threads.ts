@@ -22,7 +22,7 @@ export async function storeThreads(directory: string, settings: Partial<StoreRep
   const host = createThreadHost({
     entryOf: (entry) => new URL(`../../actors/${entry}.js`, import.meta.url),
     seed: directory,
-    watchdog: { hangMs: 5_000 },
+    watchdog: {},
     heapMiBDefault: 512,
   })
   const names = Array.from({ length: replicas }, (_, i) => `store-${i + 1}`)

@@ -17,7 +17,7 @@ t.test('what threads send and receive is matched, in order, over a death', async
   const host = createThreadHost({
     entryOf: (entry) => new URL(`../support/actors/${entry}.js`, import.meta.url),
     seed: '1',
-    watchdog: { hangMs: 2_000 },
+    watchdog: {},
     heapMiBDefault: 64,
   })
   const trace = keepTrace()

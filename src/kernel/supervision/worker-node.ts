@@ -42,7 +42,9 @@ export class WorkerNode implements ChildNode {
     this.state = 'starting'
     const { name, incarnation: number } = incarnation.address
     emit({ at: clock.now(), type: 'starting', name, incarnation: number })
-    const late = clock.after(this.spec.startMs, () => incarnation.kill('killed', `not ready within ${this.spec.startMs} ms`))
+    const { startMs } = this.spec
+    const giveUp = () => incarnation.kill('killed', `not ready within ${startMs} ms`)
+    const late = incarnation.deadline?.(startMs, giveUp) ?? clock.after(startMs, giveUp)
     incarnation.ready.then(
       () => {
         late.cancel()

@@ -6,6 +6,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import { expose, type Remote, wrap } from 'comlink'
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs'
+import type { Clock, Timer } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { ActorHealth } from '../actor.js'
 import type { DeadLetterReport } from '../dead-letters.js'
@@ -53,24 +54,23 @@ export interface ControlClient {
 const inspectTimeoutMs = 2_000
 
 /** The control plane of a thread, seen from its host. `exit` resolves when the thread is over. */
-export function connectControl(port: MessagePort, name: string, exit: Promise<unknown>): ControlClient {
+export function connectControl(port: MessagePort, name: string, exit: Promise<unknown>, deadline: Clock['after']): ControlClient {
   const remote: Remote<Control> = wrap<Control>(nodeEndpoint(port))
   const gone = exit.then(() => {
-    throw new CodedError('ActorDown', `Cannot ask "${name}": it ended`)
+    throw new CodedError('ActorDown', `Actor "${name}" ended before it responded`)
   })
   gone.catch(() => {})
   const within = async <T>(answer: Promise<T>): Promise<T> => {
-    let timer: NodeJS.Timeout | undefined
+    let timer: Timer | undefined
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(
-        () => reject(new CodedError('DeadlineExceeded', `Cannot ask "${name}": no answer within ${inspectTimeoutMs} ms`)),
-        inspectTimeoutMs,
+      timer = deadline(inspectTimeoutMs, () =>
+        reject(new CodedError('DeadlineExceeded', `Actor "${name}" did not respond within ${inspectTimeoutMs} ms`)),
       )
     })
     try {
       return await Promise.race([answer, gone, late])
     } finally {
-      clearTimeout(timer)
+      timer?.cancel()
     }
   }
   return {

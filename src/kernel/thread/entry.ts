@@ -16,8 +16,9 @@ import type { Culprit } from '../poison.js'
 import type { Protocol } from '../protocol.js'
 import { currentCarrier, type Play, type Seat } from './carrier.js'
 import { serveControl } from './control.js'
+import { createHurt } from './hurt.js'
 import type { FromThread, ThreadStart, ToThread } from './messages.js'
-import { createSystemClock, defer, hurt } from './platform.js'
+import { createSystemClock, defer } from './platform.js'
 import { createPortLink } from './port-link.js'
 import { nameThread } from './thread-name.js'
 import { createTraceStream, type TraceStream } from './trace-stream.js'
@@ -49,19 +50,25 @@ async function playActor<P extends Protocol, Config, Ports>(
   const traces = createTraceStream(address.name, (batch) => post({ type: 'trace', batch }))
 
   const failed = (error: unknown, culprit?: Culprit) => {
+    if (hasLeft) return
     traces.flush()
     post({ type: 'failed', error: toWire(error), trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
     leave(1)
   }
   const stopBeat = beat(start.heartbeat, start.heartbeatPeriodMs)
+  let hasLeft = false
   const leave = (code: number) => {
-    // First of all: who waits for this waits for nothing else. No other event comes between it and the end.
+    if (hasLeft) return
+    hasLeft = true
     if (code !== 0) post({ type: 'dead' })
     actor?.halt()
     stopBeat()
-    seat.exit(code)
-    host.close()
-    start.control.close()
+    // In a turn of its own: exiting from a callback of Node's HTTP parser can abort the whole process.
+    setImmediate(() => {
+      seat.exit(code)
+      host.close()
+      start.control.close()
+    })
   }
   seat.onEnd = () => leave(1)
   // Every call and stream of an actor may listen to its one stop signal: many listeners are no leak here.
@@ -78,7 +85,7 @@ async function playActor<P extends Protocol, Config, Ports>(
     defer,
     log: (record) => post({ type: 'log', record }),
     failed,
-    hurt,
+    hurt: createHurt(start.heartbeat, () => leave(1)),
     faultHit: (id, count) => post({ type: 'fault-hit', id, count }),
     finished: () => post({ type: 'finish' }),
     waiting: (waits) => post({ type: 'waiting', waits }),
@@ -142,7 +149,7 @@ async function playActor<P extends Protocol, Config, Ports>(
     failed(new Error(`init failed: ${messageOf(error)}`, { cause: error }))
     return
   }
-  post({ type: 'ready' })
+  if (!hasLeft) post({ type: 'ready' })
 }
 
 const idle = { mailbox: 0, handled: 0, deadLetters: {}, waitingFor: {} }

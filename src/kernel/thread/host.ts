@@ -5,6 +5,7 @@
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { assert } from '../../base/assert.js'
+import type { Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import type { Address } from '../address.js'
@@ -23,11 +24,12 @@ import { type HostDirectory, joinAsGuest, type Member } from './guest.js'
 import { createLauncher, type Launcher } from './launcher.js'
 import type { FromThread, ThreadStart, ToThread } from './messages.js'
 import { createSystemClock } from './platform.js'
+import { afterThreadTime } from './thread-time.js'
 import { createTraceIntake, type RecordingOptions, type TraceIntake } from './trace-intake.js'
 import type { Vessel } from './vessel.js'
 import { createVessels, type Vessels } from './vessels.js'
-import { createVitalSigns, readInHand } from './vital-signs.js'
-import { createWatchdog, type Watchdog, type WatchdogOptions } from './watchdog.js'
+import { createVitalSigns, readInHand, readVitalSigns, requestEnd } from './vital-signs.js'
+import { createWatchdog, hangMsDefault, type Watchdog, type WatchdogOptions } from './watchdog.js'
 
 export interface ThreadHostOptions {
   /** The worker entry of a role. */
@@ -180,15 +182,11 @@ interface Surroundings {
   }
 }
 
-/**
- * How long a thread that is killed has to end by itself before it is terminated. Node aborts the whole process when a thread is
- * terminated in the midst of its HTTP parser; a thread that ends itself, between two events, is not there. Who hangs has no such
- * moment, and is terminated as soon as that is known.
- */
-const endMs = 250
+/** How much more of its own time a hung thread gets to end itself before it is terminated. */
+const hungEndMs = 40
 
-/** How often a thread shows that its event loop turns. */
-const heartbeatPeriodMs = 50
+/** A process sends its beats as messages, so several must fit into one period of the watchdog. */
+const processHeartbeatMs = 50
 
 class Thread implements Incarnation, Member {
   readonly address: Address
@@ -211,7 +209,8 @@ class Thread implements Incarnation, Member {
   #isClosed = false
   #loaded: () => void = () => {}
   #stopping: Promise<ExitReason> | undefined
-  #ending: NodeJS.Timeout | undefined
+  /** Timers that terminate the thread unless it ends itself first, by their limit. */
+  readonly #ending = new Map<number, Timer>()
 
   constructor(spec: StartSpec, address: Address, slot: number, around: Surroundings) {
     this.address = address
@@ -227,7 +226,7 @@ class Thread implements Incarnation, Member {
       control: control.port2,
       host: host.port2,
       heartbeat: this.#signs,
-      heartbeatPeriodMs,
+      heartbeatPeriodMs: spec.placement?.type === 'process' ? processHeartbeatMs : around.watchdog.periodMs,
       running: directory.running(),
       faults: around.faults.of(address.name),
       poison: around.oversight.brief(address.name),
@@ -246,7 +245,7 @@ class Thread implements Incarnation, Member {
     this.gone = new Promise((resolve) => {
       this.#resolveGone = resolve
     })
-    this.#control = connectControl(control.port1, address.name, this.exit)
+    this.#control = connectControl(control.port1, address.name, this.exit, (ms, run) => this.deadline(ms, run))
     this.ready = new Promise((resolve, reject) => {
       this.#resolveReady = resolve
       void this.exit.then((reason) => reject(new CodedError('ActorDown', `"${address.name}" ended before it was ready: ${reason.message}`)))
@@ -269,7 +268,7 @@ class Thread implements Incarnation, Member {
     this.#vessel = vessels.open(spec, start, {
       error: (error) => this.#decide(exitOf(error)),
       exit: (code, reason) => {
-        clearTimeout(this.#ending)
+        for (const timer of this.#ending.values()) timer.cancel()
         if (reason) this.#decide(reason)
         this.#over(code)
         this.#resolveGone()
@@ -361,32 +360,56 @@ class Thread implements Incarnation, Member {
   }
 
   async #stop(timeoutMs: number): Promise<ExitReason> {
-    const timer = setTimeout(() => this.kill('killed', `did not stop within ${timeoutMs} ms`), timeoutMs)
+    const timer = this.deadline(timeoutMs, () => this.kill('killed', `did not stop within ${timeoutMs} ms`))
     this.#control.stop().catch((error) => {
       // The thread's exit always comes first: comlink has no more to say than that. Anything else is a failing terminate.
       if (!(error instanceof CodedError)) this.kill('killed', `terminate failed: ${messageOf(error)}`)
     })
     const reason = await this.exit
-    clearTimeout(timer)
+    timer.cancel()
     return reason
   }
 
   kill(type: 'killed' | 'hung' | 'out-of-memory', message: string): void {
+    if (this.#isOver) return
     this.#decide({ type, message })
     const vessel = this.#vessel
     if (!vessel) {
       this.#over(1)
       this.#resolveGone()
-    } else if (type !== 'killed' || !this.isReady || !vessel.worker) vessel.end()
-    else if (!this.#ending) {
-      this.post({ type: 'end' })
-      this.#ending = setTimeout(() => vessel.end(), endMs)
-    }
+    } else if (!vessel.worker) vessel.end()
+    else if (readVitalSigns(this.#signs).beats === 0 && !vessel.cancel) vessel.end()
+    else this.#askToEnd(vessel, type === 'hung' ? hungEndMs : hangMsDefault)
   }
 
-  fault(spec: FaultSpec) {
+  /**
+   * Node aborts the whole process when a worker is terminated inside its HTTP parser. So a thread is asked to end itself between two
+   * events, and is terminated only when it has had `limitMs` of its own time without doing so.
+   */
+  #askToEnd(vessel: Vessel, limitMs: number): void {
+    if (this.#ending.has(limitMs)) return
+    this.#ending.set(
+      limitMs,
+      this.deadline(limitMs, () => vessel.end()),
+    )
+    requestEnd(this.#signs)
+    this.post({ type: 'end' })
+    if (!this.isReady) vessel.cancel?.()
+  }
+
+  deadline(ms: number, run: () => void): Timer {
+    return afterThreadTime(ms, () => this.#vessel && readVitalSigns(this.#signs).threadId, run)
+  }
+
+  async fault(spec: FaultSpec) {
     this.#around.intake.fault(this.address, `${spec.layer} ${spec.type} (${spec.id})`)
-    return this.#control.fault(spec)
+    const expectHang = (): void => {
+      if (spec.layer === 'actor' && spec.type === 'hang') this.#around.watchdog.expectHang(this, spec.forMs ?? Number.POSITIVE_INFINITY)
+    }
+    // A process may hang before its reply has left.
+    if (!this.#vessel?.worker) expectHang()
+    await this.#control.fault(spec)
+    expectHang()
   }
   heal(id: string) {
     this.#around.intake.fault(this.address, `over: ${id}`)

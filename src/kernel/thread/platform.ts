@@ -1,7 +1,6 @@
 /** The machine's clock, chance and turns: the only place where ambient time and randomness are read. */
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '../../base/clock.js'
-import type { Platform } from '../platform.js'
 
 /** Node's longest timer, 24 days; what asks for more means never. */
 const timerMsMax = 2 ** 31 - 1
@@ -54,24 +53,4 @@ export function nextTurn(run: () => void): void {
   waiting.push(run)
   if (ordered > 0) return
   for (; ordered < turnsAhead; ordered++) setImmediate(turn)
-}
-
-/** Stands still, or takes memory until the thread's heap limit ends it; once what is due now has run. */
-export const hurt: NonNullable<Platform['hurt']> = (fault) => {
-  setImmediate(() => {
-    if (fault.type === 'hang') return standStill(fault.forMs ?? Number.POSITIVE_INFINITY)
-    takeMemory([])
-  })
-}
-
-/** Eight megabytes a turn: it is to end for its memory, not because it stands still. */
-function takeMemory(taken: unknown[]): void {
-  taken.push(new Array(1_000_000).fill(0.5))
-  setImmediate(() => takeMemory(taken))
-}
-
-function standStill(ms: number): void {
-  const until = performance.now() + ms
-
-  while (performance.now() < until);
 }

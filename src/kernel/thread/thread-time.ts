@@ -3,6 +3,8 @@
  * tells (/proc/[tid]/schedstat and stat); elsewhere there is nothing to read.
  */
 import { readFileSync, readlinkSync } from 'node:fs'
+import { availableParallelism, loadavg } from 'node:os'
+import type { Timer } from '../../base/clock.js'
 
 export interface ThreadTime {
   /** Milliseconds on a core since it began. */
@@ -56,5 +58,39 @@ export function blamedMs({ ms, before, after, load, starved }: Stretch): number 
   const ranMs = known ? after.ranMs - before.ranMs : 0
   const queuedMs = known ? after.queuedMs - before.queuedMs : 0
   const isDoubtful = known ? after.sleeps : true
-  return ranMs + (isDoubtful && !starved ? Math.max(0, ms - ranMs - queuedMs) / load : 0)
+  return Math.min(stretchMsMax, ranMs + (isDoubtful && !starved ? Math.max(0, ms - ranMs - queuedMs) / load : 0))
+}
+
+/** A paused virtual machine may book the whole pause as CPU time of the thread that was running. */
+const stretchMsMax = 1_000
+/** In a container the load average is that of the whole host, so it may stretch a deadline only this much. */
+const loadMax = 4
+
+/** Runnable threads per core, from 1 to loadMax. */
+export function currentLoad(): number {
+  return Math.min(loadMax, Math.max(1, (loadavg()[0] ?? 0) / availableParallelism()))
+}
+
+/**
+ * Calls `run` once a thread has had `limitMs` of its own time, as blamedMs() counts it. `threadId` returns undefined while the
+ * thread has not been launched; that time does not count.
+ */
+export function afterThreadTime(limitMs: number, threadId: () => number | undefined, run: () => void): Timer {
+  const periodMs = Math.min(stretchMsMax, limitMs / 4)
+  let usedMs = 0
+  let lastAt = performance.now()
+  let before: ThreadTime | undefined
+  const timer = setInterval(() => {
+    const ms = performance.now() - lastAt
+    lastAt += ms
+    const id = threadId()
+    if (id === undefined) return
+    const after = readThreadTime(id)
+    usedMs += blamedMs({ ms: Math.min(ms, 2 * periodMs), before, after, load: currentLoad(), starved: false })
+    before = after
+    if (usedMs < limitMs) return
+    clearInterval(timer)
+    run()
+  }, periodMs)
+  return { cancel: () => clearInterval(timer) }
 }

@@ -7,6 +7,8 @@ export interface Vessel {
   readonly worker?: Worker
   /** Ends the actor at once. Idempotent. */
   end(): void
+  /** Of a shared thread: drops an actor whose code is still loading, and leaves the others running. */
+  cancel?(): void
 }
 
 export interface VesselEvents {

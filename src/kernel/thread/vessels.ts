@@ -33,8 +33,6 @@ const carrierEntry = new URL('./carrier-entry.js', import.meta.url)
 const bundleEntry = new URL('./bundle-entry.cjs', import.meta.url)
 /** How long after the last start spares are made: they must not slow down who is needed now. */
 const spareAfterMs = 1_000
-/** How long a shared thread may take to end one actor before it is ended as a whole. */
-const endSeatMs = 100
 
 export function createVessels({ entryOf, heapMiBDefault, spares: wanted = {} }: VesselsOptions): Vessels {
   const shared = new Map<string, SharedThread>()
@@ -175,15 +173,11 @@ class SharedThread {
     this.#worker.postMessage({ type: 'start', seat: number, entry, start, solo: false } satisfies ToCarrier, [start.control, start.host])
     return {
       worker: this.#worker,
+      cancel: () => this.#worker.postMessage({ type: 'end', seat: number } satisfies ToCarrier),
       end: () => {
-        if (!this.#seats.has(number)) return
-        this.#worker.postMessage({ type: 'end', seat: number } satisfies ToCarrier)
-        setTimeout(() => {
-          // Once is enough: all that it is asked again is more listeners.
-          if (!this.#seats.has(number) || this.#culprit !== undefined) return
-          this.#culprit = name
-          void this.#worker.terminate()
-        }, endSeatMs)
+        if (!this.#seats.has(number) || this.#culprit !== undefined) return
+        this.#culprit = name
+        void this.#worker.terminate()
       },
     }
   }

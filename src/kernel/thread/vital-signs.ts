@@ -3,35 +3,64 @@
  * more: that its event loop turns, how much memory it holds, and, when it is asked to, the message it has in hand.
  *
  * Layout, in 32-bit words: [0] beats, [1] heap in KiB, [2] memory outside the heap (ArrayBuffers above all) in KiB,
- * [3] bytes of the message in hand, 0 for none, [4] the thread's id in the system, 0 where that is not told; then that message as JSON.
+ * [3] bytes of the message in hand, 0 for none, [4] the thread's id in the system, 0 where that is not told,
+ * [5] set by the host when the actor must end; then that message as JSON.
  */
 import type { Culprit } from '../poison.js'
 import { ownThreadId } from './thread-time.js'
 
 /** The words before the message. */
-export const headBytes = 20
-const inHandBytesMax = 4_076
+export const headBytes = 24
+const inHandBytesMax = 4_072
 
 export function createVitalSigns(): SharedArrayBuffer {
   return new SharedArrayBuffer(headBytes + inHandBytesMax)
 }
 
-/** Beats between two looks at the memory, which takes some microseconds. */
-const beatsPerLook = 10
+const memoryPeriodMs = 400
+
+/** The actors of a shared thread beat on one timer. */
+const beating = new Set<Int32Array>()
+let timer: NodeJS.Timeout | undefined
+let threadId: number | undefined
+let memory = { at: Number.NEGATIVE_INFINITY, heapUsed: 0, external: 0 }
+
+function beatOne(cells: Int32Array): void {
+  Atomics.add(cells, 0, 1)
+  Atomics.store(cells, 1, Math.round(memory.heapUsed / 1024))
+  Atomics.store(cells, 2, Math.round(memory.external / 1024))
+}
+
+/** One beat of every actor in this thread. */
+export function beatNow(): void {
+  const at = performance.now()
+  if (at - memory.at >= memoryPeriodMs) memory = { at, ...process.memoryUsage() }
+  for (const cells of beating) beatOne(cells)
+}
 
 /** Beats from now on, in the thread, until the function it returns is called. */
 export function beat(signs: SharedArrayBuffer, periodMs: number): () => void {
   const cells = new Int32Array(signs)
-  Atomics.store(cells, 4, ownThreadId())
-  const tick = () => {
-    if (Atomics.add(cells, 0, 1) % beatsPerLook !== 0) return
-    const { heapUsed, external } = process.memoryUsage()
-    Atomics.store(cells, 1, Math.round(heapUsed / 1024))
-    Atomics.store(cells, 2, Math.round(external / 1024))
+  threadId ??= ownThreadId()
+  Atomics.store(cells, 4, threadId)
+  if (beating.size === 0) {
+    beatNow()
+    timer = setInterval(beatNow, periodMs)
   }
-  tick()
-  const timer = setInterval(tick, periodMs)
-  return () => clearInterval(timer)
+  beating.add(cells)
+  beatOne(cells)
+  return () => {
+    if (beating.delete(cells) && beating.size === 0) clearInterval(timer)
+  }
+}
+
+/** Reaches an actor that reads no messages because of an injected hang. */
+export function requestEnd(signs: SharedArrayBuffer): void {
+  Atomics.store(new Int32Array(signs), 5, 1)
+}
+
+export function isEndRequested(signs: SharedArrayBuffer): boolean {
+  return Atomics.load(new Int32Array(signs), 5) === 1
 }
 
 export interface VitalSigns {

@@ -1,121 +1,153 @@
 /**
- * Sees hangs from outside: a thread hangs when its event loop was busy all through a window and its heartbeat did not
- * move in it. Both are needed: a loop that is merely busy still beats, a loop that sleeps is not busy. On a machine with
- * more work than cores a thread stands still because it is not given a core: that time does not count (thread-time.ts).
- * A thread that still starts has its start's deadline instead.
+ * Detects hangs from outside. A thread is stalled while its event loop is busy and its heartbeat does not move: a busy loop that
+ * still turns keeps beating, and an idle loop is not busy. A stall is measured in the thread's own time (thread-time.ts), so a thread
+ * that waits for a core, or whose machine was suspended, is not hung. A thread that is still starting has its start deadline instead.
  *
- * Sees memory as well: a heap has its own limit, but what a thread holds outside of it (ArrayBuffers) has none but this.
+ * Also limits memory outside the heap (ArrayBuffers), which V8's heap limit does not cover.
  */
-import { availableParallelism, loadavg } from 'node:os'
 import type { Worker } from 'node:worker_threads'
-import type { Incarnation, Usage } from '../host.js'
-import { blamedMs, readThreadTime, type ThreadTime } from './thread-time.js'
+import { type Incarnation, injectedHangMs, type Usage } from '../host.js'
+import { blamedMs, currentLoad, readThreadTime, type ThreadTime } from './thread-time.js'
 import { readVitalSigns, type VitalSigns } from './vital-signs.js'
 
 export interface WatchdogOptions {
-  /** An event loop that stands still is ended within this time, and not before four fifths of it; 0 switches the watchdog off. */
-  readonly hangMs: number
-  /** MiB outside the heap that a thread may hold for five periods of the watchdog before it is ended; default 2,048, 0: any. */
+  /**
+   * A stalled event loop is ended within this time, and not before four fifths of it; 0 turns hang detection off.
+   * Default: 5,000, and 500 during an injected hang.
+   */
+  readonly hangMs?: number | undefined
+  /** MiB outside the heap that a thread may hold for five watchdog periods before it is ended. Default 2,048; 0 is unlimited. */
   readonly externalMiBMax?: number
 }
 
 export interface Watchdog {
-  /** Without a worker it is a process: how busy its event loop is cannot be seen from outside, only that it beats. */
+  /** How often watched threads must beat. */
+  readonly periodMs: number
+  /** Without a worker it is a process, of which only the heartbeat is visible. */
   watch(incarnation: Incarnation, worker: Worker | undefined, signs: SharedArrayBuffer): void
+  /** A hang of this length was just injected, so a stall cannot be mistaken for work or starvation. */
+  expectHang(incarnation: Incarnation, forMs: number): void
   forget(incarnation: Incarnation): void
   usage(incarnation: Incarnation): Usage | undefined
   close(): void
 }
 
-type Utilization = ReturnType<Worker['performance']['eventLoopUtilization']>
-
-interface Watched {
-  readonly worker: Worker | undefined
-  readonly signs: SharedArrayBuffer
-  lastBeat: number
-  lastBeatAt: number
-  /** For how much of the time since then the thread can be blamed. */
-  stoodMs: number
-  time: ThreadTime | undefined
-  utilization: Utilization | undefined
-  recent: number
-  /** For how long it has held too much. */
-  heavyMs: number
-}
-
-/** Share of a window that a loop must have been busy for it to count as standing still. */
+/** Well above the longest legitimate turn of an event loop, such as a full garbage collection of a large heap on a slow core. */
+export const hangMsDefault = 5_000
+/** Share of a period for which a loop must be busy to count as stalled. */
 const busyShare = 0.98
-const cores = availableParallelism()
-/** A peak may pass; what stays for so many periods does not. */
 const heavyPeriodsMax = 5
 
+/** One event loop, with the incarnations that run on it. */
+class WatchedLoop {
+  readonly actors = new Map<Incarnation, SharedArrayBuffer>()
+  utilization = 0
+  /** Length of the current stall: on the clock, and in the thread's own time. */
+  stall: { wallMs: number; ownMs: number; time: ThreadTime | undefined } | undefined
+  injectedUntil = 0
+  heavyPeriods = 0
+  readonly worker: Worker | undefined
+  #beats = 0
+  #sample: ReturnType<Worker['performance']['eventLoopUtilization']> | undefined
+
+  constructor(worker: Worker | undefined) {
+    this.worker = worker
+  }
+
+  /** Accounts for the last `ms`. `starved`: the watchdog itself was late. */
+  measure({ beats, threadId }: VitalSigns, ms: number, starved: boolean): void {
+    const hasBeaten = beats !== this.#beats
+    this.#beats = beats
+    const sample = this.worker?.performance.eventLoopUtilization()
+    this.utilization = this.worker?.performance.eventLoopUtilization(sample, this.#sample).utilization ?? Number(!hasBeaten)
+    this.#sample = sample
+    if (hasBeaten || this.utilization < busyShare) {
+      this.stall = undefined
+      return
+    }
+    const { wallMs = 0, ownMs = 0, time: before } = this.stall ?? {}
+    const after = readThreadTime(threadId)
+    this.stall = { wallMs: wallMs + ms, ownMs: ownMs + blamedMs({ ms, before, after, load: currentLoad(), starved }), time: after }
+  }
+
+  /** Ends its actors. The list is copied because a kill may remove them. */
+  kill(type: 'hung' | 'out-of-memory', message: string): void {
+    for (const incarnation of [...this.actors.keys()]) incarnation.kill(type, message)
+  }
+}
+
 export function createWatchdog({ hangMs, externalMiBMax = 2_048 }: WatchdogOptions): Watchdog {
-  const watched = new Map<Incarnation, Watched>()
-  const periodMs = hangMs > 0 ? Math.max(20, hangMs / 10) : 250
-  /** Between looks while a loop stands still: its limit is not to be missed by a whole period. */
-  const closePeriodMs = periodMs / 5
+  const loops = new Map<Worker | Incarnation, WatchedLoop>()
+  const loopOf = new Map<Incarnation, WatchedLoop>()
+  const limitMs = hangMs ?? hangMsDefault
+  const injectedLimitMs = hangMs ?? injectedHangMs
+  const periodMs = Math.min(500, Math.max(20, (limitMs || hangMsDefault) / 10))
+  /** The period during a stall, so that the limit is not missed by a whole period. */
+  const closePeriodMs = Math.min(20, periodMs / 5)
   let lastLookAt = performance.now()
   let timer = setTimeout(look, periodMs).unref()
 
   function look(): void {
     const now = performance.now()
     const ms = now - lastLookAt
-    const starved = ms > periodMs * 2
     lastLookAt = now
-    let someStand = false
-    const load = Math.max(1, (loadavg()[0] ?? 0) / cores)
-    for (const [incarnation, one] of watched) {
-      const signs = readVitalSigns(one.signs)
-      const beat = signs.beats
-      if (heavy(incarnation, one, signs, Math.min(ms, periodMs))) continue
-      const current = one.worker?.performance.eventLoopUtilization()
-      one.recent = one.worker
-        ? one.worker.performance.eventLoopUtilization(current, one.utilization).utilization
-        : Number(beat === one.lastBeat)
-      one.utilization = current
-      if (hangMs === 0 || !incarnation.isReady || beat !== one.lastBeat || one.recent < busyShare) {
-        one.lastBeat = beat
-        one.lastBeatAt = now
-        one.stoodMs = 0
-        one.time = undefined
-        continue
-      }
-      const before = one.time
-      one.time = readThreadTime(signs.threadId)
-      one.stoodMs += blamedMs({ ms, before, after: one.time, load, starved })
-      someStand = true
-      // It may have stood still for a whole period before that could be seen.
-      if (one.stoodMs + periodMs + closePeriodMs >= hangMs) {
-        watched.delete(incarnation)
-        incarnation.kill('hung', `the event loop stood still for ${Math.round(now - one.lastBeatAt)} ms`)
-      }
+    let nextMs = periodMs
+    for (const loop of loops.values()) {
+      const [incarnation, buffer] = loop.actors.entries().next().value ?? []
+      if (!buffer) continue
+      const signs = readVitalSigns(buffer)
+      loop.measure(signs, ms, ms > periodMs * 2)
+      checkMemory(loop, signs, ms)
+      if (limitMs === 0 || !incarnation?.isReady) loop.stall = undefined
+      else nextMs = Math.min(nextMs, checkStall(loop, now < loop.injectedUntil))
     }
-    timer = setTimeout(look, someStand ? closePeriodMs : periodMs).unref()
+    timer = setTimeout(look, nextMs).unref()
   }
 
-  /** Ends who holds too much for too long. */
-  function heavy(incarnation: Incarnation, one: Watched, { externalBytes }: VitalSigns, ms: number): boolean {
-    const isHeavy = externalMiBMax > 0 && externalBytes > externalMiBMax * 1024 * 1024
-    one.heavyMs = isHeavy ? one.heavyMs + ms : 0
-    if (one.heavyMs < heavyPeriodsMax * periodMs) return false
-    watched.delete(incarnation)
-    const heldMiB = Math.round(externalBytes / 1024 / 1024)
-    incarnation.kill('out-of-memory', `${heldMiB} MiB outside the heap are more than ${externalMiBMax}`)
-    return true
+  /** Returns when to look again. A stall may have begun one period before it was first seen. */
+  function checkStall(loop: WatchedLoop, isInjected: boolean): number {
+    const { wallMs = 0, ownMs = 0 } = loop.stall ?? {}
+    const leftMs = (isInjected ? injectedLimitMs - wallMs - closePeriodMs : limitMs - ownMs - periodMs) - closePeriodMs
+    if (loop.stall && leftMs <= 0) loop.kill('hung', `the event loop was blocked for ${Math.round(wallMs)} ms`)
+    return isInjected ? closePeriodMs : Math.max(closePeriodMs, leftMs)
+  }
+
+  function checkMemory(loop: WatchedLoop, { externalBytes }: VitalSigns, ms: number): void {
+    const heldMiB = Math.round(externalBytes / 2 ** 20)
+    loop.heavyPeriods = externalMiBMax > 0 && heldMiB > externalMiBMax ? loop.heavyPeriods + Math.min(1, ms / periodMs) : 0
+    if (loop.heavyPeriods >= heavyPeriodsMax) loop.kill('out-of-memory', `${heldMiB} MiB outside the heap are more than ${externalMiBMax}`)
   }
 
   return {
+    periodMs,
     watch(incarnation, worker, signs) {
-      const utilization = worker?.performance.eventLoopUtilization()
-      const still = { lastBeat: 0, lastBeatAt: performance.now(), stoodMs: 0, time: undefined }
-      watched.set(incarnation, { worker, signs, utilization, recent: 0, heavyMs: 0, ...still })
+      const loop = loops.get(worker ?? incarnation) ?? new WatchedLoop(worker)
+      loops.set(worker ?? incarnation, loop)
+      loopOf.set(incarnation, loop)
+      loop.actors.set(incarnation, signs)
     },
-    forget: (incarnation) => void watched.delete(incarnation),
+    expectHang(incarnation, forMs) {
+      const loop = loopOf.get(incarnation)
+      if (!loop || forMs < injectedLimitMs) return
+      clearTimeout(timer)
+      look()
+      loop.stall = undefined
+      loop.injectedUntil = performance.now() + forMs
+      clearTimeout(timer)
+      timer = setTimeout(look, closePeriodMs).unref()
+    },
+    forget(incarnation) {
+      const loop = loopOf.get(incarnation)
+      loopOf.delete(incarnation)
+      loop?.actors.delete(incarnation)
+      if (loop?.actors.size === 0) loops.delete(loop.worker ?? incarnation)
+    },
     usage(incarnation) {
-      const one = watched.get(incarnation)
-      if (!one) return undefined
-      const { heapBytes, externalBytes } = readVitalSigns(one.signs)
-      return { eventLoopUtilization: one.recent, heapBytes, externalBytes }
+      const loop = loopOf.get(incarnation)
+      const signs = loop?.actors.get(incarnation)
+      if (!loop || !signs) return undefined
+      const { heapBytes, externalBytes } = readVitalSigns(signs)
+      return { eventLoopUtilization: loop.utilization || 0, heapBytes, externalBytes }
     },
     close: () => clearTimeout(timer),
   }

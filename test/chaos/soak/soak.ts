@@ -51,7 +51,6 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
     name: 'soak',
     nodes: 2,
     runtime: 'sim',
-    hangMs: 1_500,
     seed,
     // The history of two minutes is there before the memory's trend is looked at: what grows then does not end.
     kubeApiServer: { 'etcd-compaction-interval': '1m' },
