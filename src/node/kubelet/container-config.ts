@@ -5,7 +5,7 @@ import type { Container, Pod, ResourceRequirements } from '../../api/types/core-
 import { messageOf } from '../../base/errors.js'
 import { networkEnvironment } from '../network/loopback.js'
 import { parseImage } from '../runtime/images.js'
-import type { ContainerConfig, ContainerResources, ContainerSecurity, Mount } from '../runtime/runtime.js'
+import type { ContainerConfig, ContainerResources, ContainerSecurity, Mount, PulledImage } from '../runtime/runtime.js'
 import { ConfigError, type EnvironmentSources, environmentOf, expand } from './environment.js'
 import { formatPod } from './pod-state.js'
 import type { VolumePlace, Volumes } from './volumes.js'
@@ -18,7 +18,7 @@ export interface ContainerParts {
   readonly volumes: Volumes
   readonly sources: EnvironmentSources
   /** The user the image runs as. */
-  readonly imageUser: number
+  readonly imageUser: PulledImage['user']
 }
 
 /** Labels that tie a container to its pod, as upstream's (pkg/kubelet/types/labels.go), and what the pod asks of a simulated runtime. */
@@ -114,12 +114,16 @@ export function securityOf(pod: Pod, container: Container): ContainerSecurity {
 }
 
 /** pkg/kubelet/kuberuntime/security_context.go verifyRunAsNonRoot. */
-function checkNonRoot(pod: Pod, container: Container, { runAsUser }: ContainerSecurity, imageUser: number): void {
+function checkNonRoot(pod: Pod, container: Container, { runAsUser }: ContainerSecurity, imageUser: PulledImage['user']): void {
   const nonRoot = container.securityContext?.runAsNonRoot ?? pod.spec?.securityContext?.runAsNonRoot
   if (!nonRoot) return
   const where = `(pod: "${formatPod(pod)}", container: ${container.name})`
   if (runAsUser === 0) throw new ConfigError(`container's runAsUser breaks non-root policy ${where}`)
   if (runAsUser === undefined && imageUser === 0) throw new ConfigError(`container has runAsNonRoot and image will run as root ${where}`)
+  if (runAsUser === undefined && typeof imageUser === 'string')
+    throw new ConfigError(
+      `container has runAsNonRoot and image has non-numeric user (${imageUser}), cannot verify user is non-root ${where}`,
+    )
 }
 
 /** The policy an image is pulled by: Always for :latest or no tag. */

@@ -7,10 +7,46 @@
  * because a behaviour touches no file.
  *
  * Errors are CodedErrors: 'NotFound' (no such sandbox or container), 'ImagePull' (nothing can run this image),
+ * 'InvalidImageName' and 'ErrImageNeverPull' (the waiting reasons of those names), 'CreateContainerConfig',
  * 'CreateContainer' and 'StartContainer' (message is the text for the container's status), 'RuntimeDown' (nobody answers).
  *
  * Read next: drivers/process/client.ts (real processes), simulated.ts (stage tables).
  */
+
+/** Abilities that pod fields depend on. kubelet/pod-fields.ts maps each field to one of them. */
+export type RuntimeFeature =
+  /** Pulls real images, so pull policies and pull secrets apply. */
+  | 'images'
+  /** User and group ids other than 0: runAsUser, runAsGroup, supplementalGroups and fsGroup. */
+  | 'users'
+  | 'capabilities'
+  | 'privileged'
+  | 'noNewPrivileges'
+  | 'readOnlyRootFilesystem'
+  /** Profiles of type RuntimeDefault and Localhost. Unconfined needs no feature. */
+  | 'seccomp'
+  | 'appArmor'
+  | 'seLinux'
+  | 'sysctls'
+  /** hostUsers: false, which procMount: Unmasked requires. */
+  | 'userNamespaces'
+  /** The PID namespace modes 'pod' and 'target'. */
+  | 'sharedProcessNamespace'
+  | 'hostPID'
+  | 'hostIPC'
+  /** A hostname, /etc/hosts and /etc/resolv.conf per pod. */
+  | 'hostname'
+  /** Volumes appear at their mountPath, read-only on request. */
+  | 'mounts'
+  | 'recursiveReadOnlyMounts'
+  | 'mountPropagation'
+  | 'blockDevices'
+  /** CPU and memory limits, of containers and of whole pods. */
+  | 'resourceLimits'
+  | 'hugePages'
+
+/** For each feature: true, or why it is unavailable and how to get it. The text appears in pod events. */
+export type RuntimeFeatures = Readonly<Record<RuntimeFeature, true | string>>
 
 /** What a runtime tells of itself. */
 export interface RuntimeInfo {
@@ -32,6 +68,26 @@ export interface RuntimeInfo {
   readonly ephemeralBytes: number
   readonly machineId: string
   readonly bootId: string
+  /** Absent: every feature is available. */
+  readonly features?: RuntimeFeatures
+  /** RuntimeClass handlers that this runtime implements besides its default, such as 'crun'. */
+  readonly handlers?: readonly string[]
+}
+
+/** Whose namespaces a pod's containers use (CRI NamespaceOption). For the network see SandboxConfig.hostNetwork. */
+export interface NamespaceModes {
+  readonly pid: 'container' | 'pod' | 'node'
+  readonly ipc: 'pod' | 'node'
+  /** 'pod' for hostUsers: false. The runtime chooses the id range. */
+  readonly user: 'pod' | 'node'
+}
+
+export interface PortMapping {
+  readonly protocol: 'TCP' | 'UDP' | 'SCTP'
+  readonly containerPort: number
+  readonly hostPort: number
+  /** Empty: every address of the node. */
+  readonly hostIp: string
 }
 
 export interface SandboxConfig {
@@ -51,6 +107,14 @@ export interface SandboxConfig {
   readonly names?: { readonly server: string; readonly searches: readonly string[]; readonly inFile: boolean }
   /** Kernel parameters of the sandbox's own namespaces, by name with dots. */
   readonly sysctls?: Readonly<Record<string, string>>
+  /** Default: pid 'container', ipc 'pod', user 'node'. */
+  readonly namespaces?: NamespaceModes
+  /** The container ports that have a hostPort. */
+  readonly portMappings?: readonly PortMapping[]
+  /** Limits on all containers together, overhead included. Present only for pods with spec.resources. */
+  readonly resources?: ContainerResources
+  /** One of RuntimeInfo.handlers. Absent: the default. */
+  readonly runtimeHandler?: string
   readonly labels: Readonly<Record<string, string>>
 }
 
@@ -61,9 +125,29 @@ export interface Mount {
   readonly image?: string
   readonly containerPath: string
   readonly readOnly: boolean
-  /** Below the volume's root, for images and file systems in memory: the kubelet finds the places in other volumes itself. */
+  /** A path below the volume's root. The runtime creates it if needed, with the root's mode, and refuses links that leave the volume. */
   readonly subPath?: string
+  /** Also makes mounts below hostPath read-only. */
+  readonly recursiveReadOnly?: boolean
+  /** Absent: private. */
+  readonly propagation?: 'HostToContainer' | 'Bidirectional'
+  /** Applied to the whole volume before it is mounted. */
+  readonly ownership?: VolumeOwnership
 }
+
+/** A pod's fsGroup: files get the group and group access, and directories also get setgid (upstream's SetVolumeOwnership). */
+export interface VolumeOwnership {
+  readonly fsGroup: number
+  /** OnRootMismatch skips a volume whose root already has the group and mode. */
+  readonly changePolicy: 'Always' | 'OnRootMismatch'
+  /** Adds mode 0440 instead of 0660. Set for volumes that the kubelet generates. */
+  readonly readOnly: boolean
+}
+
+/** A seccomp or AppArmor profile. `localhostRef` is the absolute path of a seccomp profile, or the name of an AppArmor one. */
+export type SecurityProfile =
+  | { readonly type: 'RuntimeDefault' | 'Unconfined' }
+  | { readonly type: 'Localhost'; readonly localhostRef: string }
 
 /** A file system in memory, as emptyDir volumes of the medium Memory are. */
 export interface MemoryOptions {
@@ -83,6 +167,14 @@ export interface ContainerSecurity {
   readonly noNewPrivileges: boolean
   readonly addCapabilities: readonly string[]
   readonly dropCapabilities: readonly string[]
+  /** Strict leaves out the groups that the image's /etc/group gives the user. Default Merge. */
+  readonly supplementalGroupsPolicy?: 'Merge' | 'Strict'
+  /** Absent: unconfined. */
+  readonly seccomp?: SecurityProfile
+  readonly appArmor?: SecurityProfile
+  readonly seLinux?: { readonly user?: string; readonly role?: string; readonly type?: string; readonly level?: string }
+  /** Unmasked turns off the masked and read-only paths in /proc and /sys. */
+  readonly procMount?: 'Default' | 'Unmasked'
 }
 
 /** What a container may use; absent: as much as there is. */
@@ -92,6 +184,8 @@ export interface ContainerResources {
   readonly cpuLimitMillis?: number
   /** Its share where CPUs are short, in thousandths of one. */
   readonly cpuRequestMillis?: number
+  /** Bytes by page size, as the resource name spells it: '2Mi', '1Gi'. */
+  readonly hugePageLimits?: Readonly<Record<string, number>>
 }
 
 export interface ContainerConfig extends ContainerResources {
@@ -99,6 +193,8 @@ export interface ContainerConfig extends ContainerResources {
   /** How many containers of this name the pod had before: the restart count. */
   readonly attempt: number
   readonly image: string
+  /** PulledImage.id of `image`. The tag may have moved since the pull. */
+  readonly imageId?: string
   /** Overrides the image's entrypoint; empty: the image's. */
   readonly command: readonly string[]
   /** Overrides the image's arguments; empty: the image's, unless `command` is given. */
@@ -116,6 +212,14 @@ export interface ContainerConfig extends ContainerResources {
   /** Sent by stopContainer in place of SIGTERM. */
   readonly stopSignal?: string
   readonly security: ContainerSecurity
+  /** The container whose PID namespace this one joins (an ephemeral container's target). */
+  readonly targetContainerId?: string
+  /** Raw block volumes. */
+  readonly devices?: readonly { readonly hostPath: string; readonly containerPath: string; readonly readOnly: boolean }[]
+  /** By QoS class, -997 to 1000. A runtime that may not go so low uses its own score. */
+  readonly oomScoreAdj?: number
+  /** The pod expects this container to exit: it is an init container or belongs to a Job. Only the simulated runtime needs to know. */
+  readonly runsToCompletion?: boolean
   readonly labels: Readonly<Record<string, string>>
 }
 
@@ -152,6 +256,14 @@ export interface Container {
   readonly logPath: string
   readonly labels: Readonly<Record<string, string>>
   readonly state: ContainerState
+  /** The identity of the first process, for containerStatuses[].user. Known from creation on. */
+  readonly user?: ContainerUser
+}
+
+export interface ContainerUser {
+  readonly uid: number
+  readonly gid: number
+  readonly supplementalGroups: readonly number[]
 }
 
 export interface RuntimeState {
@@ -207,8 +319,29 @@ export interface PulledImage {
   /** As containerStatuses[].imageID shows it. */
   readonly id: string
   readonly sizeBytes: number
-  /** The user the image runs as when nobody says; 0 is root. */
-  readonly user: number
+  /** The image's USER without its group: a uid (0 when unset) or a name. Absent when the runtime has no real image to ask. */
+  readonly user?: number | string
+  /** What runs in place of the image, for the pod's events. Absent for real images. */
+  readonly standIn?: string
+}
+
+export interface PullOptions {
+  /** Never is also how the kubelet asks whether an image is present: it rejects with ErrImageNeverPull if not. */
+  readonly policy: 'Always' | 'IfNotPresent' | 'Never'
+  /** From the pod's imagePullSecrets, to be tried in order (CRI AuthConfig). */
+  readonly credentials?: readonly {
+    readonly username?: string
+    readonly password?: string
+    readonly identityToken?: string
+    readonly registryToken?: string
+  }[]
+}
+
+/** Bytes in use, in the order of the request. What does not exist uses 0. */
+export interface DiskUsage {
+  /** Of each container's writable layer. */
+  readonly containers: readonly number[]
+  readonly directories: readonly number[]
 }
 
 export interface ContainerStats {
@@ -226,13 +359,17 @@ export interface Runtime {
   /** Calls `listener` for every event of this node's containers until cancelled. */
   watch(listener: (event: RuntimeEvent) => void): { cancel(): void }
   /** Makes sure the image can run; `command` is what the container gives, for images that have no program of their own. */
-  pullImage(image: string, command: readonly string[]): Promise<PulledImage>
+  pullImage(image: string, command: readonly string[], options?: PullOptions): Promise<PulledImage>
+  /** The images that are present, for Node.status.images. */
+  listImages?(): Promise<readonly { readonly names: readonly string[]; readonly sizeBytes: number }[]>
   runSandbox(config: SandboxConfig): Promise<string>
   /**
    * Makes this directory a file system in memory that containers find when it is mounted, and nobody else; it goes with the
    * directory, or with the runtime. Once made it stays as it is. Resolves to whether this runtime can do it.
    */
   mountMemory(directory: string, options: MemoryOptions): Promise<boolean>
+  /** Changes SandboxConfig.resources. Rejects with an Error whose message users see. */
+  updateSandbox?(id: string, resources: ContainerResources): Promise<void>
   /** Kills what still runs in it. */
   stopSandbox(id: string): Promise<void>
   /** Also removes its containers. Unknown ids are no error. */
@@ -260,6 +397,10 @@ export interface Runtime {
   ): AsyncIterable<Uint8Array>
   removeLogs(directory: string): Promise<void>
   stats(): Promise<readonly ContainerStats[]>
+  /** Measured by the runtime, because the kubelet may lack access to files that containers wrote. */
+  diskUsage?(containers: readonly string[], directories: readonly string[]): Promise<DiskUsage>
+  /** The text of a regular file in a volume, at most 1 MiB; null if there is none. Refuses links that leave the volume. */
+  readVolumeFile?(volume: string, path: string): Promise<string | null>
   /** Lets go of the runtime, not of what runs in it. */
   close(): void
 }
