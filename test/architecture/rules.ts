@@ -121,7 +121,7 @@ export const loads: readonly Separation[] = [
     'main-thread-loads-no-component',
     'the embedding API starts threads; it does not load what runs in them',
     /^src\/index[.]ts$/,
-    /^src\/(raft|jobs|store|apiserver|controllers|scheduler|sim|node\/(?!runtime\/drivers\/process\/(launch|stragglers)))/,
+    /^src\/(raft|jobs|store|apiserver|controllers|scheduler|sim|node\/(?!runtime\/drivers\/(keep-server|stragglers|process\/launch|oci\/(launch|probe))))/,
   ),
   never(
     'behaviours-reach-no-driver',

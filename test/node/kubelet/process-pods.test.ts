@@ -9,7 +9,7 @@ import type { KubeletConfig } from '../../../src/node/kubelet/config.js'
 import { kubeletPorts } from '../../../src/node/kubelet/drivers/ports.js'
 import { startRuntimeServer } from '../../../src/node/runtime/drivers/process/launch.js'
 import { probeLevel } from '../../../src/node/runtime/drivers/process/level.js'
-import { findMarked } from '../../../src/node/runtime/drivers/process/stragglers.js'
+import { findMarked } from '../../../src/node/runtime/drivers/stragglers.js'
 import { createMemoryApi, type Loose } from '../../support/memory-api.js'
 import { nodeTransport, openStream, realContext, until } from '../support/kubelet-world.js'
 

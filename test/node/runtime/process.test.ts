@@ -10,10 +10,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { createNameSockets } from '../../../src/node/dns/drivers/sockets.js'
-import { connectProcessRuntime } from '../../../src/node/runtime/drivers/process/client.js'
+import { connectRuntime } from '../../../src/node/runtime/drivers/client.js'
 import { startRuntimeServer } from '../../../src/node/runtime/drivers/process/launch.js'
 import { findApplet, probeLevel } from '../../../src/node/runtime/drivers/process/level.js'
-import { findMarked } from '../../../src/node/runtime/drivers/process/stragglers.js'
+import { findMarked } from '../../../src/node/runtime/drivers/stragglers.js'
 import type { Container, ContainerConfig, Runtime, SandboxConfig } from '../../../src/node/runtime/runtime.js'
 
 const isRoot = process.getuid?.() === 0
@@ -98,7 +98,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
     const directory = scratch()
     const cluster = `test-${process.pid}-${level}`
     const server = await startRuntimeServer({ socket: join(directory, 's'), directory: join(directory, 'rt'), cluster, level })
-    const runtime = connectProcessRuntime({ socket: server.socket, node: 'n1' })
+    const runtime = connectRuntime({ socket: server.socket, node: 'n1' })
     t.teardown(async () => {
       runtime.close()
       await server.stop()
@@ -403,10 +403,10 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
 
     t.test('a kubelet that comes back finds its containers', async (t) => {
       const id = await run(runtime, sandbox, containerConfig(directory, { command: ['sleep', '600'], attempt: 3, labels: { a: 'b' } }))
-      const second = connectProcessRuntime({ socket: server.socket, node: 'n1' })
+      const second = connectRuntime({ socket: server.socket, node: 'n1' })
       t.teardown(() => second.close())
       t.match(await containerOf(second, id), { podUid: 'uid-1', attempt: 3, labels: { a: 'b' }, state: { type: 'running' } })
-      const other = connectProcessRuntime({ socket: server.socket, node: 'n2' })
+      const other = connectRuntime({ socket: server.socket, node: 'n2' })
       t.teardown(() => other.close())
       t.same(await other.list(), { sandboxes: [], containers: [] })
     })
@@ -447,7 +447,7 @@ t.test('a command that enters a container as it starts sees its files', { skip: 
   process.env['PATH'] = `${tools}:${path}`
   const options = { socket: join(directory, 's'), directory: join(directory, 'rt'), cluster: `test-${process.pid}-entered` }
   const server = await startRuntimeServer(options).finally(() => (process.env['PATH'] = path))
-  const runtime = connectProcessRuntime({ socket: server.socket, node: 'n1' })
+  const runtime = connectRuntime({ socket: server.socket, node: 'n1' })
   t.teardown(async () => {
     runtime.close()
     await server.stop()
@@ -464,9 +464,9 @@ t.test('a cluster process that is killed with SIGKILL leaves no process behind',
     JSON.stringify(pathToFileURL(join(import.meta.dirname, '../../../src/node/runtime/drivers/process', name)).href)
   const program = `
     import { startRuntimeServer } from ${module('launch.js')}
-    import { connectProcessRuntime } from ${module('client.js')}
+    import { connectRuntime } from ${module('../client.js')}
     const server = await startRuntimeServer(${JSON.stringify({ socket: join(directory, 's'), directory: join(directory, 'rt'), cluster })})
-    const runtime = connectProcessRuntime({ socket: server.socket, node: 'n1' })
+    const runtime = connectRuntime({ socket: server.socket, node: 'n1' })
     const sandbox = await runtime.runSandbox(${JSON.stringify(sandboxConfig())})
     for (let i = 0; i < 3; i++) await runtime.startContainer(await runtime.createContainer(sandbox, ${JSON.stringify(containerConfig(directory, { command: ['sh', '-c', 'setsid sleep 800 & sleep 801'] }))}))
     console.log(server.pid())`

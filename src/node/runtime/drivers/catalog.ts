@@ -21,8 +21,8 @@ export async function openRuntime(
     case 'process': {
       if (socket === undefined)
         throw new Error(`Cannot start the kubelet of "${node}": runtime 'process' needs the runtime server's socket`)
-      const { connectProcessRuntime } = await import('./process/client.js')
-      return connectProcessRuntime({ socket, node })
+      const { connectRuntime } = await import('./client.js')
+      return connectRuntime({ socket, node })
     }
   }
 }

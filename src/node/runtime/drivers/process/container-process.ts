@@ -8,12 +8,12 @@
  * environment.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
-import { constants } from 'node:os'
-import type { Readable, Writable } from 'node:stream'
+import { readFileSync } from 'node:fs'
+import type { Readable } from 'node:stream'
 import type { ContainerSecurity } from '../../runtime.js'
+import { type ContainerProcess, defaultCapabilities, descendants, exitOf, send } from '../processes.js'
+import { quoted } from '../shell.js'
 import type { Level } from './level.js'
-import { quoted } from './shell.js'
 import { type Sysctls, sysctlCommands } from './sysctls.js'
 
 export interface ProcessSpec {
@@ -30,38 +30,6 @@ export interface ProcessSpec {
   /** ns only. */
   readonly rootfs?: { readonly root: string; readonly fstab: string }
 }
-
-export interface ContainerProcess {
-  readonly stdin: Writable | undefined
-  readonly stdout: Readable
-  readonly stderr: Readable | undefined
-  /** Resolves when the program runs; rejects with the reason it could not be started. */
-  readonly started: Promise<void>
-  /** Resolves with the exit code (128 + n for a signal) once the process has ended and its output is read. */
-  readonly exited: Promise<{ readonly code: number; readonly signal?: number }>
-  /** The container's first process as this server sees it. */
-  init(): number | undefined
-  signal(signal: NodeJS.Signals): void
-  kill(): void
-}
-
-/** What a container may do as root when nothing else is said: the set Docker and containerd give. */
-const defaultCapabilities = [
-  'chown',
-  'dac_override',
-  'fsetid',
-  'fowner',
-  'mknod',
-  'net_raw',
-  'setgid',
-  'setuid',
-  'setfcap',
-  'setpcap',
-  'net_bind_service',
-  'sys_chroot',
-  'kill',
-  'audit_write',
-]
 
 /**
  * Has the container's first process as its child and ends as it does, without a word of its own. `unshare --fork` would do, but says 1 of a child that was
@@ -177,11 +145,6 @@ function lostVariables(env: Readonly<Record<string, string>>): string[] {
   return lost.length ? ['env', '--', ...lost.map(([name, value]) => `${name}=${value}`)] : []
 }
 
-/** Kills a process and all its descendants, wherever they have moved. */
-export function killTree(pid: number): void {
-  for (const each of [...descendants(pid), pid]) send(each, 'SIGKILL')
-}
-
 /** Sets the size of the terminal a process has as its standard input. */
 export function resizeTerminal(pid: number, width: number, height: number, level: Level): void {
   const leaf = descendants(pid).find((each) => isTerminal(each)) ?? pid
@@ -195,29 +158,6 @@ function isTerminal(pid: number): boolean {
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ')[4] !== '0'
   } catch {
     return false
-  }
-}
-
-/** Descendants of a process, parents before children. */
-export function descendants(pid: number): number[] {
-  const found: number[] = []
-  const visit = (parent: number) => {
-    for (const child of childrenOf(parent)) {
-      found.push(child)
-      visit(child)
-    }
-  }
-  visit(pid)
-  return found
-}
-
-function childrenOf(pid: number): number[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).flatMap((task) =>
-      readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').split(' ').filter(Boolean).map(Number),
-    )
-  } catch {
-    return []
   }
 }
 
@@ -279,28 +219,4 @@ function spawned(child: ChildProcess): Promise<void> {
     child.once('spawn', () => resolve())
     child.once('error', reject)
   })
-}
-
-/** The end of the process and of its output; output held open by a stray descendant is waited for a moment only. */
-function exitOf(child: ChildProcess): Promise<{ code: number; signal?: number }> {
-  return new Promise((resolve) => {
-    let ended = false
-    const end = (code: number, signal?: number) => {
-      if (!ended) resolve({ code, ...(signal === undefined ? {} : { signal }) })
-      ended = true
-    }
-    child.once('error', () => end(128))
-    child.once('exit', (code, signal) => {
-      const number = signal ? constants.signals[signal] : undefined
-      const finish = () => (number === undefined ? end(code ?? 0) : end(128 + number, number))
-      child.once('close', finish)
-      setTimeout(finish, 300)
-    })
-  })
-}
-
-function send(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal)
-  } catch {}
 }

@@ -4,31 +4,22 @@
  * this server, not to the kubelet that asked for it.
  */
 import { randomBytes } from 'node:crypto'
-import { EventEmitter } from 'node:events'
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
 import { findImage, qualifiedImage, resolveImage } from '../../images.js'
-import type {
-  Container,
-  ContainerConfig,
-  ContainerResources,
-  ContainerState,
-  PulledImage,
-  RuntimeState,
-  Sandbox,
-  SandboxConfig,
-} from '../../runtime.js'
+import type { ContainerConfig, ExecOptions, PulledImage, SandboxConfig } from '../../runtime.js'
+import type { ControlGroups } from '../cgroups.js'
+import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess } from '../container-table.js'
+import { killTree } from '../processes.js'
+import { killMarked, markerVariable } from '../stragglers.js'
 import { resolveSubPath } from '../sub-path.js'
-import type { ContainerGroup, ControlGroups } from './cgroups.js'
-import { type ContainerProcess, isShellName, type ProcessSpec, startProcess } from './container-process.js'
+import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startProcess } from './container-process.js'
 import { imageMount } from './image-volume.js'
 import { findApplet, findProgram, hostPath, imageHost, type Level } from './level.js'
-import { type LogFile, openLogFile } from './log-file.js'
 import { builtInCommand, fileOf, programFile } from './programs.js'
 import { prepareRootfs } from './rootfs.js'
-import { killMarked, markerVariable } from './stragglers.js'
 import { checkSysctls } from './sysctls.js'
 
 export interface ContainersOptions {
@@ -41,55 +32,19 @@ export interface ContainersOptions {
   readonly hidden: readonly string[]
 }
 
-export interface ContainerEntry {
-  readonly id: string
-  readonly sandbox: SandboxEntry
-  config: ContainerConfig
-  readonly createdAt: number
-  readonly directory: string
-  readonly output: EventEmitter
-  state: ContainerState
-  spec?: ProcessSpec
-  process?: ContainerProcess
-  log?: LogFile
-  group?: ContainerGroup
-  /** Set when it was killed for the memory it used. */
-  outOfMemory?: boolean
-  ended: Promise<void>
-}
-
-export interface SandboxEntry {
-  readonly id: string
-  readonly config: SandboxConfig
-  readonly createdAt: number
-  ready: boolean
-}
-
 /** The path built-in programs have inside a container at level ns. */
 const programsInside = '/.troupe'
 
-export class Containers {
+interface ProcessEntry extends ContainerEntry {
+  spec?: ProcessSpec
+}
+
+export class Containers extends ContainerTable<ProcessEntry> {
   readonly options: ContainersOptions
-  readonly events = new EventEmitter()
-  private readonly sandboxes = new Map<string, SandboxEntry>()
-  private readonly containers = new Map<string, ContainerEntry>()
 
   constructor(options: ContainersOptions) {
+    super()
     this.options = options
-    this.events.setMaxListeners(0)
-  }
-
-  list(node: string): RuntimeState {
-    return {
-      sandboxes: [...this.sandboxes.values()]
-        .filter(({ config }) => config.node === node)
-        .map((each): Sandbox => ({ id: each.id, config: each.config, createdAt: each.createdAt, ready: each.ready })),
-      containers: [...this.containers.values()].filter(({ sandbox }) => sandbox.config.node === node).map(describe),
-    }
-  }
-
-  all(): ContainerEntry[] {
-    return [...this.containers.values()]
   }
 
   pull(image: string, command: readonly string[]): PulledImage {
@@ -112,19 +67,6 @@ export class Containers {
     return id
   }
 
-  async stopSandbox(id: string): Promise<void> {
-    const sandbox = this.sandboxes.get(id)
-    if (!sandbox) return
-    sandbox.ready = false
-    await Promise.all(this.inSandbox(id).map((container) => this.stop(container.id, 0)))
-  }
-
-  async removeSandbox(id: string): Promise<void> {
-    await this.stopSandbox(id)
-    await Promise.all(this.inSandbox(id).map((container) => this.remove(container.id)))
-    this.sandboxes.delete(id)
-  }
-
   async create(sandboxId: string, given: ContainerConfig): Promise<string> {
     const mounts = await Promise.all(
       given.mounts.map(async (mount) => {
@@ -134,82 +76,33 @@ export class Containers {
       }),
     )
     const config = { ...given, mounts }
-    const sandbox = this.sandboxes.get(sandboxId)
-    if (!sandbox?.ready) throw new CodedError('NotFound', `sandbox "${sandboxId}" is not running`)
-    const id = randomBytes(32).toString('hex')
-    const entry: ContainerEntry = {
-      id,
-      sandbox,
-      config,
-      createdAt: Date.now(),
-      directory: join(this.options.directory, 'containers', id.slice(0, 24)),
-      output: new EventEmitter(),
-      state: { type: 'created' },
-      ended: Promise.resolve(),
-    }
-    entry.output.setMaxListeners(0)
-    this.containers.set(id, entry)
-    return id
+    const entry = this.newEntry(sandboxId, config, qualifiedImage(config.image), this.options.directory)
+    this.containers.set(entry.id, entry)
+    return entry.id
   }
 
-  async start(id: string): Promise<void> {
-    const entry = this.get(id)
-    if (entry.state.type !== 'created') throw new CodedError('StartContainer', `container "${id}" was started before`)
-    const at = Date.now()
-    try {
-      await this.launch(entry)
-    } catch (error) {
-      const message = error instanceof Error ? error.message : String(error)
-      entry.log?.close()
-      this.settle(entry, { type: 'exited', startedAt: at, finishedAt: Date.now(), code: 128, reason: 'StartError', message })
-      throw new CodedError('StartContainer', message)
+  exec(entry: ProcessEntry, { command, stdin, tty }: ExecOptions): ExecProcess {
+    const { level } = this.options
+    const child = enterProcess(this.specFor(entry, command, { stdin, tty }), level, entry.process?.init())
+    const { pid } = child
+    return {
+      child,
+      kill: () => void (pid && killTree(pid)),
+      resize: (width, height) => void (pid && resizeTerminal(pid, width, height, level)),
     }
   }
 
-  update(id: string, resources: ContainerResources): void {
-    const entry = this.running(id)
-    if (!entry.group) throw new CodedError('NotSupported', 'this node has no control groups')
-    entry.group.update(resources)
-    const { memoryLimitBytes: _m, cpuLimitMillis: _l, cpuRequestMillis: _r, ...rest } = entry.config
-    entry.config = { ...rest, ...resources }
-  }
-
-  /** Resolves when the container has exited. */
-  async stop(id: string, graceMs: number): Promise<void> {
-    const entry = this.containers.get(id)
-    if (!entry?.process || entry.state.type === 'exited') return
-    let timer: NodeJS.Timeout | undefined
-    if (graceMs > 0) {
-      entry.process.signal((entry.config.stopSignal ?? 'SIGTERM') as NodeJS.Signals)
-      timer = setTimeout(() => entry.process?.kill(), graceMs)
-    } else entry.process.kill()
-    await entry.ended
-    clearTimeout(timer)
-  }
-
-  async remove(id: string): Promise<void> {
-    const entry = this.containers.get(id)
-    if (!entry) return
-    await this.stop(id, 0)
-    this.containers.delete(id)
-    rmSync(entry.directory, { recursive: true, force: true })
-  }
-
-  /** The entry, which must run. */
-  running(id: string): ContainerEntry {
-    const entry = this.get(id)
-    if (entry.state.type !== 'running') throw new CodedError('NotFound', `container "${id}" is not running`)
-    return entry
-  }
-
-  get(id: string): ContainerEntry {
-    const entry = this.containers.get(id)
-    if (!entry) throw new CodedError('NotFound', `container "${id}" does not exist`)
-    return entry
+  resizeTerminal(entry: ContainerEntry, width: number, height: number): void {
+    const init = entry.process?.init()
+    if (init !== undefined) resizeTerminal(init, width, height, this.options.level)
   }
 
   /** What a command in this container would be started as. */
-  specFor(entry: ContainerEntry, command: readonly string[], options: { readonly stdin: boolean; readonly tty: boolean }): ProcessSpec {
+  private specFor(
+    entry: ProcessEntry,
+    command: readonly string[],
+    options: { readonly stdin: boolean; readonly tty: boolean },
+  ): ProcessSpec {
     const spec = entry.spec
     if (!spec) throw new CodedError('NotFound', `container "${entry.id}" is not running`)
     // A terminal's size and kind are the session's, not the container's.
@@ -229,16 +122,13 @@ export class Containers {
     killMarked(`${this.options.cluster}/`)
   }
 
-  private async launch(entry: ContainerEntry): Promise<void> {
+  protected async launch(entry: ProcessEntry): Promise<void> {
     const { config } = entry
     const { level } = this.options
     mkdirSync(entry.directory, { recursive: true })
     const argv = this.commandOf(entry)
     const env = this.environmentOf(entry)
-    const messageFile = join(entry.directory, 'termination-log')
-    writeFileSync(messageFile, '')
-    // Whoever the container runs as, and whatever the umask says.
-    chmodSync(messageFile, 0o666)
+    const messageFile = createMessageFile(entry)
     const group = this.options.groups?.make(entry.id.slice(0, 24), config)
     if (group) entry.group = group
     const rootfs = level.name === 'ns' ? this.rootfsOf(entry, messageFile) : undefined
@@ -258,42 +148,12 @@ export class Containers {
       ...(rootfs ? { rootfs } : {}),
     }
     if (!this.visible(entry, argv[0] ?? '')) throw new Error(notFound(argv[0] ?? '', env['PATH']))
-    const log = openLogFile(config.logPath)
-    entry.log = log
     entry.spec = spec
-    const child = startProcess(spec, level)
-    entry.process = child
-    const startedAt = Date.now()
-    for (const stream of ['stdout', 'stderr'] as const)
-      child[stream]?.on('data', (chunk: Buffer) => {
-        log.write(stream, chunk)
-        entry.output.emit('data', stream, chunk)
-      })
-    await child.started
-    entry.state = { type: 'running', startedAt }
-    this.events.emit('container', entry.sandbox.config.node, describe(entry))
-    entry.ended = child.exited.then(({ code, signal }) => {
-      if (!rootfs) killMarked(`${this.options.cluster}/${entry.id}`)
-      log.close()
-      const reason = entry.outOfMemory || (code !== 0 && group?.hasKilled()) ? 'OOMKilled' : code === 0 ? 'Completed' : 'Error'
-      const message = terminationMessage(config, messageFile, log, code)
-      this.settle(entry, {
-        type: 'exited',
-        startedAt,
-        finishedAt: Date.now(),
-        code,
-        ...(signal === undefined ? {} : { signal }),
-        reason,
-        message,
-      })
-    })
-  }
-
-  private settle(entry: ContainerEntry, state: ContainerState): void {
-    entry.group?.remove()
-    entry.state = state
-    entry.output.emit('end')
-    this.events.emit('container', entry.sandbox.config.node, describe(entry))
+    await this.run(
+      entry,
+      () => startProcess(spec, level),
+      () => void (rootfs || killMarked(`${this.options.cluster}/${entry.id}`)),
+    )
   }
 
   private commandOf({ config }: ContainerEntry): readonly string[] {
@@ -371,10 +231,6 @@ export class Containers {
       ) || existsSync(join(entry.directory, 'upper', program))
     )
   }
-
-  private inSandbox(id: string): ContainerEntry[] {
-    return [...this.containers.values()].filter(({ sandbox }) => sandbox.id === id)
-  }
 }
 
 /**
@@ -384,32 +240,6 @@ export class Containers {
 function shellOf({ image, env }: ContainerConfig): string | undefined {
   const bash = env.every(({ name }) => isShellName(name)) ? undefined : findProgram('bash')
   return bash ?? (findImage(image)?.busybox ? findApplet('sh') : undefined)
-}
-
-export function describe(entry: ContainerEntry): Container {
-  const { id, sandbox, config, createdAt, state } = entry
-  return {
-    id,
-    sandboxId: sandbox.id,
-    podUid: sandbox.config.uid,
-    name: config.name,
-    attempt: config.attempt,
-    image: config.image,
-    imageId: qualifiedImage(config.image),
-    createdAt,
-    logPath: config.logPath,
-    labels: config.labels,
-    state,
-  }
-}
-
-/** The text a container leaves: its message file (4 KiB), or the end of its log when that is empty and it failed. */
-function terminationMessage(config: ContainerConfig, file: string, log: LogFile, code: number): string {
-  let message = ''
-  try {
-    message = readFileSync(file).subarray(0, 4096).toString('utf8')
-  } catch {}
-  return message || (config.terminationMessagePolicy === 'FallbackToLogsOnError' && code !== 0 ? log.tail() : '')
 }
 
 function notFound(program: string, path: string | undefined): string {

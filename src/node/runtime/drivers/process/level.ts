@@ -6,7 +6,7 @@
  *   plain  a session and process group of its own; the file system is the host's. Always possible.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { accessSync, constants, existsSync, mkdirSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { accessSync, constants, mkdirSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import type { ImageHost } from '../../images.js'
 
@@ -135,11 +135,4 @@ function overlayWorks(directory: string, tools: Readonly<Record<string, string>>
   } finally {
     rmSync(trial, { recursive: true, force: true })
   }
-}
-
-/** What Node.status.nodeInfo wants to know of the machine. */
-export function describeMachine(): { osImage: string; machineId: string; bootId: string } {
-  const read = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8').trim() : '')
-  const pretty = /^PRETTY_NAME="?([^"\n]*)/m.exec(read('/etc/os-release'))?.[1]
-  return { osImage: pretty ?? process.platform, machineId: read('/etc/machine-id'), bootId: read('/proc/sys/kernel/random/boot_id') }
 }

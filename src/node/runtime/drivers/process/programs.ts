@@ -13,8 +13,8 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BuiltInProgram } from '../../images.js'
+import { quoted } from '../shell.js'
 import { certifyLocalhost } from './agnhost/localhost.js'
-import { quoted } from './shell.js'
 
 const podShim = String.raw`'use strict'
 // All pods of a machine share its loopback: a pod's localhost and "all addresses" are its own address.

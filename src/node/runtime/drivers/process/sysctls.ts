@@ -5,8 +5,8 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { messageOf } from '../../../../base/errors.js'
+import { quoted } from '../shell.js'
 import type { Level } from './level.js'
-import { quoted } from './shell.js'
 
 export type Sysctls = Readonly<Record<string, string>>
 

@@ -1,10 +1,9 @@
 /** Exec and attach sessions of the runtime server: one connection each, output as fast as the reader takes it. */
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
-import { messageOf } from '../../../../base/errors.js'
-import type { ExecResult } from '../../runtime.js'
-import { enterProcess, killTree, resizeTerminal } from './container-process.js'
-import type { Containers } from './containers.js'
+import { messageOf } from '../../../base/errors.js'
+import type { ExecResult } from '../runtime.js'
+import type { ContainerTable } from './container-table.js'
 import { type Frame, type Hello, sendFrame } from './frames.js'
 
 const signals: Readonly<Record<string, number>> = {
@@ -22,7 +21,7 @@ const signals: Readonly<Record<string, number>> = {
 export function serveSession(
   hello: Extract<Hello, { type: 'exec' | 'attach' }>,
   socket: Socket,
-  containers: Containers,
+  containers: ContainerTable,
 ): (frame: Frame) => void {
   try {
     return hello.type === 'exec' ? serveExec(hello, socket, containers) : serveAttach(hello, socket, containers)
@@ -33,11 +32,8 @@ export function serveSession(
   }
 }
 
-function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, containers: Containers): (frame: Frame) => void {
-  const entry = containers.running(hello.container)
-  const spec = containers.specFor(entry, hello.command, { stdin: hello.stdin, tty: hello.tty })
-  const { level } = containers.options
-  const child = enterProcess(spec, level, entry.process?.init())
+function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, containers: ContainerTable): (frame: Frame) => void {
+  const { child, kill, resize } = containers.exec(containers.running(hello.container), hello)
   const forward = (stream: 'stdout' | 'stderr', source: Readable | null) => {
     source?.on('data', (chunk: Buffer) => {
       if (sendFrame(socket, { type: stream }, chunk)) return
@@ -59,7 +55,7 @@ function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, cont
   })
   socket.once('close', () => {
     child.stdin?.end()
-    if (hello.tty && child.pid !== undefined && child.exitCode === null) killTree(child.pid)
+    if (hello.tty && child.exitCode === null) kill()
   })
   return ({ header, payload }) => {
     switch (header['type']) {
@@ -72,12 +68,12 @@ function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, cont
       case 'stdin-end':
         return void child.stdin?.end()
       case 'resize':
-        if (child.pid !== undefined) resizeTerminal(child.pid, Number(header['width']), Number(header['height']), level)
+        resize(Number(header['width']), Number(header['height']))
     }
   }
 }
 
-function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, containers: Containers): (frame: Frame) => void {
+function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, containers: ContainerTable): (frame: Frame) => void {
   const entry = containers.running(hello.container)
   const stdin = hello.stdin ? entry.process?.stdin : undefined
   const onData = (stream: 'stdout' | 'stderr', chunk: Buffer) => {
@@ -99,20 +95,15 @@ function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, 
   return ({ header, payload }) => {
     if (header['type'] === 'stdin') stdin?.write(payload)
     else if (header['type'] === 'stdin-end' && entry.config.stdinOnce) stdin?.end()
-    else if (header['type'] === 'resize') {
-      const init = entry.process?.init()
-      if (init !== undefined) resizeTerminal(init, Number(header['width']), Number(header['height']), containers.options.level)
-    }
+    else if (header['type'] === 'resize') containers.resizeTerminal(entry, Number(header['width']), Number(header['height']))
   }
 }
 
 const outputBytesMax = 16 * 1024 * 1024
 
 /** Runs a command to its end, or kills it when its time is up. */
-export function execSync(containers: Containers, id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-  const entry = containers.running(id)
-  const spec = containers.specFor(entry, command, { stdin: false, tty: false })
-  const child = enterProcess(spec, containers.options.level, entry.process?.init())
+export function execSync(containers: ContainerTable, id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
+  const { child, kill } = containers.exec(containers.running(id), { command, stdin: false, tty: false })
   return new Promise((resolve, reject) => {
     const output = { stdout: [] as Buffer[], stderr: [] as Buffer[] }
     let size = 0
@@ -126,7 +117,7 @@ export function execSync(containers: Containers, id: string, command: readonly s
       timeoutMs > 0
         ? setTimeout(() => {
             timedOut = true
-            if (child.pid !== undefined) killTree(child.pid)
+            kill()
           }, timeoutMs)
         : undefined
     child.once('error', reject)

@@ -6,7 +6,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ContainerResources, Mount } from '../../runtime.js'
+import type { ContainerResources, Mount } from '../runtime.js'
 import { groupsOf, removeDeadGroups, removeGroup } from './stragglers.js'
 
 const controllers = ['cpu', 'memory'] as const

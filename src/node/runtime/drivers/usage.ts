@@ -1,6 +1,6 @@
 /** What a container uses, summed over its processes from /proc; zero where there is no /proc. */
 import { readFileSync } from 'node:fs'
-import { descendants } from './container-process.js'
+import { descendants } from './processes.js'
 
 const pageBytes = 4096
 /** USER_HZ, which Linux has fixed for user space. */

@@ -1,6 +1,6 @@
 /** Reading CRI log files as they are: from the end for a tail, on and on for a follower, across rotations. */
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import type { Runtime } from '../../runtime.js'
+import type { Runtime } from '../runtime.js'
 
 const chunkBytes = 64 * 1024
 const pollMs = 50

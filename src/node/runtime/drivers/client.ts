@@ -4,12 +4,12 @@
  */
 import { rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
-import { CodedError, fromWire, type WireError } from '../../../../base/errors.js'
-import type { Connection, ExecOptions, Runtime, RuntimeEvent, Session, SessionOutput } from '../../runtime.js'
+import { CodedError, fromWire, type WireError } from '../../../base/errors.js'
+import type { Connection, ExecOptions, Runtime, RuntimeEvent, Session, SessionOutput } from '../runtime.js'
 import { type Hello, readFrames, sendFrame } from './frames.js'
 import { readLogFile } from './log-reader.js'
 
-export interface ProcessRuntimeOptions {
+export interface RuntimeClientOptions {
   readonly socket: string
   readonly node: string
 }
@@ -22,7 +22,7 @@ interface Pending {
 const reconnectDelayMs = 100
 
 /** A Runtime that speaks to the server at this socket on behalf of one node. */
-export function connectProcessRuntime({ socket: path, node }: ProcessRuntimeOptions): Runtime {
+export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Runtime {
   const listeners = new Set<(event: RuntimeEvent) => void>()
   const emit = (event: RuntimeEvent) => {
     for (const listener of listeners) listener(event)
@@ -66,7 +66,8 @@ export function connectProcessRuntime({ socket: path, node }: ProcessRuntimeOpti
   }
 }
 
-function openControl(path: string, node: string, emit: (event: RuntimeEvent) => void) {
+/** The control connection to the runtime server: calls and events. It reconnects after start(). */
+export function openControl(path: string, node: string, emit: (event: RuntimeEvent) => void) {
   const pending = new Map<number, Pending>()
   let socket: Socket | undefined
   let opening: Promise<Socket> | undefined

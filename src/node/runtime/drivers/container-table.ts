@@ -1,0 +1,255 @@
+/**
+ * The sandboxes and containers of all nodes of one cluster, and their life cycle. It holds everything a restarted kubelet needs to find
+ * its pods. Each runtime extends it with the way it starts and enters a container.
+ */
+import type { ChildProcess } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { EventEmitter } from 'node:events'
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CodedError } from '../../../base/errors.js'
+import type {
+  Container,
+  ContainerConfig,
+  ContainerResources,
+  ContainerState,
+  ExecOptions,
+  RuntimeState,
+  Sandbox,
+  SandboxConfig,
+} from '../runtime.js'
+import type { ContainerGroup } from './cgroups.js'
+import { type LogFile, openLogFile } from './log-file.js'
+import type { ContainerProcess } from './processes.js'
+
+export interface ContainerEntry {
+  readonly id: string
+  readonly sandbox: SandboxEntry
+  config: ContainerConfig
+  readonly createdAt: number
+  readonly imageId: string
+  readonly directory: string
+  readonly output: EventEmitter
+  state: ContainerState
+  process?: ContainerProcess
+  log?: LogFile
+  group?: ContainerGroup
+  /** Set when it was killed for the memory it used. */
+  outOfMemory?: boolean
+  ended: Promise<void>
+}
+
+export interface SandboxEntry {
+  readonly id: string
+  readonly config: SandboxConfig
+  readonly createdAt: number
+  ready: boolean
+}
+
+/** A command running in a container. */
+export interface ExecProcess {
+  readonly child: ChildProcess
+  kill(): void
+  resize(width: number, height: number): void
+}
+
+export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEntry> {
+  readonly events = new EventEmitter().setMaxListeners(0)
+  protected readonly sandboxes = new Map<string, SandboxEntry>()
+  protected readonly containers = new Map<string, Entry>()
+
+  abstract runSandbox(config: SandboxConfig): Promise<string>
+  abstract create(sandboxId: string, config: ContainerConfig): Promise<string>
+  abstract exec(entry: Entry, options: ExecOptions): ExecProcess
+  abstract resizeTerminal(entry: Entry, width: number, height: number): void
+  /** Prepares the container and calls run(). A rejection becomes its StartError. */
+  protected abstract launch(entry: Entry): Promise<void>
+
+  list(node: string): RuntimeState {
+    return {
+      sandboxes: [...this.sandboxes.values()]
+        .filter(({ config }) => config.node === node)
+        .map((each): Sandbox => ({ id: each.id, config: each.config, createdAt: each.createdAt, ready: each.ready })),
+      containers: [...this.containers.values()].filter(({ sandbox }) => sandbox.config.node === node).map(describe),
+    }
+  }
+
+  all(): Entry[] {
+    return [...this.containers.values()]
+  }
+
+  async stopSandbox(id: string): Promise<void> {
+    const sandbox = this.sandboxes.get(id)
+    if (!sandbox) return
+    sandbox.ready = false
+    await Promise.all(this.inSandbox(id).map((container) => this.stop(container.id, 0)))
+  }
+
+  async removeSandbox(id: string): Promise<void> {
+    await this.stopSandbox(id)
+    await Promise.all(this.inSandbox(id).map((container) => this.remove(container.id)))
+    this.sandboxes.delete(id)
+  }
+
+  async start(id: string): Promise<void> {
+    const entry = this.get(id)
+    if (entry.state.type !== 'created') throw new CodedError('StartContainer', `container "${id}" was started before`)
+    const at = Date.now()
+    try {
+      await this.launch(entry)
+    } catch (error) {
+      const message = error instanceof Error ? error.message : String(error)
+      entry.log?.close()
+      this.settle(entry, { type: 'exited', startedAt: at, finishedAt: Date.now(), code: 128, reason: 'StartError', message })
+      throw new CodedError('StartContainer', message)
+    }
+  }
+
+  update(id: string, resources: ContainerResources): void {
+    const entry = this.running(id)
+    if (!entry.group) throw new CodedError('NotSupported', 'this node has no control groups')
+    entry.group.update(resources)
+    const { memoryLimitBytes: _m, cpuLimitMillis: _l, cpuRequestMillis: _r, ...rest } = entry.config
+    entry.config = { ...rest, ...resources }
+  }
+
+  /** Resolves when the container has exited. */
+  async stop(id: string, graceMs: number): Promise<void> {
+    const entry = this.containers.get(id)
+    if (!entry?.process || entry.state.type === 'exited') return
+    let timer: NodeJS.Timeout | undefined
+    if (graceMs > 0) {
+      entry.process.signal((entry.config.stopSignal ?? 'SIGTERM') as NodeJS.Signals)
+      timer = setTimeout(() => entry.process?.kill(), graceMs)
+    } else entry.process.kill()
+    await entry.ended
+    clearTimeout(timer)
+  }
+
+  async remove(id: string): Promise<void> {
+    const entry = this.containers.get(id)
+    if (!entry) return
+    await this.stop(id, 0)
+    this.containers.delete(id)
+    await this.discard(entry)
+  }
+
+  /** The entry, which must run. */
+  running(id: string): Entry {
+    const entry = this.get(id)
+    if (entry.state.type !== 'running') throw new CodedError('NotFound', `container "${id}" is not running`)
+    return entry
+  }
+
+  get(id: string): Entry {
+    const entry = this.containers.get(id)
+    if (!entry) throw new CodedError('NotFound', `container "${id}" does not exist`)
+    return entry
+  }
+
+  /** Frees what a removed container held. */
+  protected discard(entry: Entry): Promise<void> {
+    return rm(entry.directory, { recursive: true, force: true })
+  }
+
+  protected newEntry(sandboxId: string, config: ContainerConfig, imageId: string, directory: string): ContainerEntry {
+    const sandbox = this.sandboxes.get(sandboxId)
+    if (!sandbox?.ready) throw new CodedError('NotFound', `sandbox "${sandboxId}" is not running`)
+    const id = randomBytes(32).toString('hex')
+    const entry: ContainerEntry = {
+      id,
+      sandbox,
+      config,
+      imageId,
+      createdAt: Date.now(),
+      directory: join(directory, 'containers', id.slice(0, 24)),
+      output: new EventEmitter(),
+      state: { type: 'created' },
+      ended: Promise.resolve(),
+    }
+    entry.output.setMaxListeners(0)
+    return entry
+  }
+
+  /** Starts the process, logs its output and records its exit. Resolves once it runs. */
+  protected async run(entry: Entry, start: () => ContainerProcess, afterExit: () => void): Promise<void> {
+    const { config, group } = entry
+    const log = openLogFile(config.logPath)
+    entry.log = log
+    const child = start()
+    entry.process = child
+    const startedAt = Date.now()
+    for (const stream of ['stdout', 'stderr'] as const)
+      child[stream]?.on('data', (chunk: Buffer) => {
+        log.write(stream, chunk)
+        entry.output.emit('data', stream, chunk)
+      })
+    await child.started
+    entry.state = { type: 'running', startedAt }
+    this.events.emit('container', entry.sandbox.config.node, describe(entry))
+    entry.ended = child.exited.then(({ code, signal }) => {
+      afterExit()
+      log.close()
+      const reason = entry.outOfMemory || (code !== 0 && group?.hasKilled()) ? 'OOMKilled' : code === 0 ? 'Completed' : 'Error'
+      const message = terminationMessage(config, messageFileOf(entry), log, code)
+      this.settle(entry, {
+        type: 'exited',
+        startedAt,
+        finishedAt: Date.now(),
+        code,
+        ...(signal === undefined ? {} : { signal }),
+        reason,
+        message,
+      })
+    })
+  }
+
+  private settle(entry: ContainerEntry, state: ContainerState): void {
+    entry.group?.remove()
+    entry.state = state
+    entry.output.emit('end')
+    this.events.emit('container', entry.sandbox.config.node, describe(entry))
+  }
+
+  protected inSandbox(id: string): Entry[] {
+    return [...this.containers.values()].filter(({ sandbox }) => sandbox.id === id)
+  }
+}
+
+const messageFileOf = (entry: ContainerEntry): string => join(entry.directory, 'termination-log')
+
+/** Creates the file to mount at terminationMessagePath. */
+export function createMessageFile(entry: ContainerEntry): string {
+  const messageFile = messageFileOf(entry)
+  writeFileSync(messageFile, '')
+  // Whoever the container runs as, and whatever the umask says.
+  chmodSync(messageFile, 0o666)
+  return messageFile
+}
+
+function describe(entry: ContainerEntry): Container {
+  const { id, sandbox, config, createdAt, state } = entry
+  return {
+    id,
+    sandboxId: sandbox.id,
+    podUid: sandbox.config.uid,
+    name: config.name,
+    attempt: config.attempt,
+    image: config.image,
+    imageId: entry.imageId,
+    createdAt,
+    logPath: config.logPath,
+    labels: config.labels,
+    state,
+  }
+}
+
+/** The text a container leaves: its message file (4 KiB), or the end of its log when that is empty and it failed. */
+function terminationMessage(config: ContainerConfig, file: string, log: LogFile, code: number): string {
+  let message = ''
+  try {
+    message = readFileSync(file).subarray(0, 4096).toString('utf8')
+  } catch {}
+  return message || (config.terminationMessagePolicy === 'FallbackToLogsOnError' && code !== 0 ? log.tail() : '')
+}

@@ -1,0 +1,20 @@
+/** The machine as Node.status describes it. */
+import { existsSync, readFileSync, statfsSync } from 'node:fs'
+import { arch, availableParallelism, platform, release, totalmem } from 'node:os'
+
+/** The fields of RuntimeInfo that do not depend on the runtime. `directory` is on the file system that holds containers. */
+export function describeMachine(directory: string) {
+  const read = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8').trim() : '')
+  const disk = statfsSync(directory)
+  return {
+    operatingSystem: platform(),
+    architecture: ({ x64: 'amd64', ia32: '386' } as Record<string, string>)[arch()] ?? arch(),
+    kernelVersion: release(),
+    cpus: availableParallelism(),
+    memoryBytes: totalmem(),
+    ephemeralBytes: disk.blocks * disk.bsize,
+    osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(read('/etc/os-release'))?.[1] ?? platform(),
+    machineId: read('/etc/machine-id'),
+    bootId: read('/proc/sys/kernel/random/boot_id'),
+  }
+}
