@@ -58,8 +58,16 @@ export async function containerConfig(pod: Pod, container: Container, parts: Con
     ...(container.lifecycle?.stopSignal ? { stopSignal: container.lifecycle.stopSignal } : {}),
     ...runtimeResources(container.resources),
     security,
+    runsToCompletion: runsToCompletion(pod, container),
     labels: containerLabels(pod, container.name),
   }
+}
+
+/** Init containers, and the main containers of Jobs and of pods that are Helm hooks. */
+function runsToCompletion({ metadata, spec }: Pod, { name, restartPolicy }: Container): boolean {
+  if (spec?.initContainers?.some((each) => each.name === name)) return restartPolicy !== 'Always'
+  if ((restartPolicy ?? spec?.restartPolicy) === 'Always' || !spec?.containers.some((each) => each.name === name)) return false
+  return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || metadata.annotations?.['helm.sh/hook'] !== undefined
 }
 
 /** What the runtime is to hold a container to. */

@@ -2,6 +2,7 @@
  * What a pod's volumes hold (pure) and the Volumes port that makes them exist. Contents are computed from API objects; the
  * port writes them so that a reader sees the old files or the new ones, never a mixture (upstream's atomic writer).
  */
+
 import { Quantity } from '../../api/meta/quantity.js'
 import type { ClusterTrustBundle } from '../../api/types/certificates-v1beta1.js'
 import type {
@@ -17,6 +18,7 @@ import type {
 import type { MemoryOptions } from '../runtime/runtime.js'
 import { ConfigError, decodeBase64, fieldValue, resourceValue } from './environment.js'
 import type { PodCredentials } from './pod-certificates.js'
+import { containerSpec } from './pod-state.js'
 import { trustAnchors } from './trust-bundles.js'
 
 export interface VolumeFile {
@@ -31,6 +33,8 @@ export type VolumeContent =
   | { readonly type: 'empty'; readonly memory?: MemoryOptions; readonly fsGroup?: number }
   | { readonly type: 'files'; readonly files: readonly VolumeFile[]; readonly fsGroup?: number }
   | { readonly type: 'host'; readonly path: string; readonly hostType: string }
+  /** A volume type without a driver. Only simulated nodes can set it up. */
+  | { readonly type: 'unsupported'; readonly message: string }
   | { readonly type: 'image'; readonly image: string; readonly pullPolicy: string | undefined }
 
 /** Where a container's runtime finds a volume. */
@@ -103,7 +107,7 @@ export async function volumeContent(volume: Volume, sources: VolumeSources): Pro
   if (volume.emptyDir || Object.keys(volume).every((key) => key === 'name'))
     return { type: 'empty', ...(volume.emptyDir?.medium === 'Memory' ? { memory: memoryOf(volume.emptyDir, sources) } : {}), ...fsGroup }
   const kind = Object.keys(volume).find((key) => key !== 'name') ?? ''
-  throw new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : this node has no driver for volumes of type ${kind}`)
+  return { type: 'unsupported', message: `this node has no driver for volumes of type ${kind}` }
 }
 
 /** It may grow to its own limit, its pod's or what the node has, whichever is least (pkg/volume/emptydir calculateEmptyDirMemorySize). */
@@ -126,7 +130,7 @@ async function claimContent(name: string, sources: VolumeSources): Promise<Volum
   const volume = await sources.persistentVolume(volumeName)
   if (!volume) throw new ConfigError(`persistentvolume "${volumeName}" not found`)
   const path = volume.spec?.hostPath?.path ?? volume.spec?.local?.path
-  if (path === undefined) throw new ConfigError(`this node has no driver for persistent volume "${volumeName}"`)
+  if (path === undefined) return { type: 'unsupported', message: `this node has no driver for persistent volume "${volumeName}"` }
   return { type: 'host', path, hostType: volume.spec?.hostPath?.type || 'DirectoryOrCreate' }
 }
 
@@ -166,7 +170,7 @@ type DownwardItem = NonNullable<NonNullable<Volume['downwardAPI']>['items']>[num
 function downwardFiles(items: readonly DownwardItem[], mode: number, sources: VolumeSources): VolumeFile[] {
   return items.map((item) => {
     const ref = item.resourceFieldRef
-    const container = sources.pod.spec?.containers.find(({ name }) => name === ref?.containerName)
+    const container = containerSpec(sources.pod, ref?.containerName ?? '')
     const text = item.fieldRef
       ? fieldValue(item.fieldRef.fieldPath, sources)
       : ref

@@ -51,7 +51,6 @@ export interface SimulatedOptions {
   readonly memoryBytes?: number
 }
 
-/** A Runtime that pretends. */
 export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
   const { clock, random, node, machine = createSimulatedMachine() } = options
   const { boxes, runs, logs, listeners } = machine
@@ -95,7 +94,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
       name: 'troupe-sim',
       version: '1.0.0',
       level: 'simulated',
-      reason: 'containers are stage tables',
+      reason: 'containers are simulated and run no program',
       resizes: true,
       operatingSystem: 'linux',
       architecture: 'amd64',
@@ -117,7 +116,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
       if (!findImage(image) && !command.length && /(^|\/)(invalid|missing|nonexistent)/.test(name ?? ''))
         throw new CodedError('ImagePull', `failed to pull and unpack image "${qualifiedImage(image)}": not found`)
       await pause(random.between(1, 30))
-      return { id: qualifiedImage(image), sizeBytes: 1024, user: 0 }
+      return { id: qualifiedImage(image), sizeBytes: 1024, ...(runsAsRoot(image) ? { user: 0 } : {}) }
     },
     async runSandbox(config) {
       await pause(random.between(5, 50))
@@ -144,7 +143,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
         box,
         config,
         createdAt: clock.now(),
-        plan: planContainer(config.labels, [...config.command, ...config.args], random),
+        plan: planContainer(config, random),
         state: { type: 'created' },
         waiting: [],
       }
@@ -202,6 +201,11 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
         .map((run) => ({ id: run.id, podUid: run.box.config.uid, name: run.config.name, cpuNanoseconds: 0, memoryBytes: 0 })),
     close() {},
   }
+}
+
+/** Only well-known official images are certain to run as root. The user of any other image is unknown, which satisfies runAsNonRoot. */
+function runsAsRoot(image: string): boolean {
+  return qualifiedImage(image).startsWith('docker.io/library/') && findImage(image) !== undefined
 }
 
 /** A session in which the command says nothing and succeeds. */

@@ -1,12 +1,14 @@
 /**
- * What a simulated container does, as a table (the idea is kwok's stages): how long it takes to start, how long it runs,
- * and how it ends. Decided by annotations of the pod, else by the command where that is simple, else it runs for ever.
+ * The life of a simulated container: how long it takes to start, how long it runs and how it ends. The first rule that applies wins:
  *
- *   troupe.dev/run-seconds   how long its main containers run
- *   troupe.dev/exit-code     how they end then
- *   troupe.dev/start-seconds how long they take to start
+ * 1. The pod's annotations troupe.dev/run-seconds and troupe.dev/exit-code. troupe.dev/start-seconds sets the start-up time.
+ * 2. A command that planCommand() understands.
+ * 3. Init containers and the containers of Jobs succeed shortly after they start, as under kwok.
+ * 4. Every other container runs until it is stopped.
  */
 import type { Random } from '../../base/random.js'
+import { findImage } from './images.js'
+import type { ContainerConfig } from './runtime.js'
 
 export interface ContainerPlan {
   readonly startMs: number
@@ -17,16 +19,22 @@ export interface ContainerPlan {
   readonly stopMs: number
 }
 
-/** Milliseconds a simulated container takes to start and to stop, when nobody says. */
+/** Default durations in milliseconds. */
+const workMs = { low: 200, high: 800 } as const
 const startMs = { low: 20, high: 400 } as const
 const stopMs = { low: 5, high: 200 } as const
 
-export function planContainer(labels: Readonly<Record<string, string>>, argv: readonly string[], random: Random): ContainerPlan {
+const secondsPerUnit = new Map(Object.entries({ s: 1, m: 60, h: 3600, d: 86_400 }))
+
+export function planContainer(config: ContainerConfig, random: Random): ContainerPlan {
+  const { labels } = config
+  const argv = [...config.command, ...config.args]
   const number = (key: string) => (labels[key] === undefined || Number.isNaN(Number(labels[key])) ? undefined : Number(labels[key]))
   const start = number('troupe.dev/start-seconds')
   const run = number('troupe.dev/run-seconds')
   const code = number('troupe.dev/exit-code')
-  const simple = planCommand(argv)
+  const completes = config.runsToCompletion && !idlesForever(config.image, argv)
+  const simple = planCommand(argv, completes ? random.between(workMs.low, workMs.high) : undefined)
   const hasPlan = run !== undefined || code !== undefined
   return {
     startMs: start === undefined ? random.between(startMs.low, startMs.high) : start * 1000,
@@ -36,10 +44,22 @@ export function planContainer(labels: Readonly<Record<string, string>>, argv: re
   }
 }
 
-/** `true`, `false`, `exit N`, `sleep N`, alone or in sequence under `sh -c`. */
-export function planCommand(argv: readonly string[]): { runMs: number | undefined; code: number } {
+/** Recognises the usual ways to keep a container alive. A script with a way out is taken to be waiting for something. */
+function idlesForever(image: string, argv: readonly string[]): boolean {
+  if (!argv.length) return findImage(image)?.builtIn === 'pause' || findImage(image)?.defaults?.[0] === 'pause'
+  const script = argv.join(' ')
+  const idles = /^(\/?agnhost |\/)?pause$|\bsleep inf|\btail -f \/dev\/null|\bwhile (true|:)\s*[;\n]/.test(script)
+  return idles && !/\b(break|exit|return)\b/.test(script)
+}
+
+/**
+ * Interprets `true`, `false`, `exit N` and `sleep N`, alone or in sequence under `sh -c`. From the first unknown command on, the
+ * script takes `unknownMs` and succeeds; by default it never ends.
+ */
+export function planCommand(argv: readonly string[], unknownMs?: number): { runMs: number | undefined; code: number } {
   const script = /^(\/bin\/)?(ba|da)?sh$/.test(argv[0] ?? '') && /^-\w*c$/.test(argv[1] ?? '') ? (argv[2] ?? '') : argv.join(' ')
   let runMs = 1
+  const unknown = () => ({ runMs: unknownMs === undefined ? undefined : runMs + unknownMs, code: 0 })
   for (const step of script.split(/;|&&|\n/).map((text) => text.trim())) {
     const [command = '', argument = '0'] = step.split(/\s+/)
     switch (command.replace(/^.*\//, '')) {
@@ -56,14 +76,15 @@ export function planCommand(argv: readonly string[]): { runMs: number | undefine
       case 'exit':
         return { runMs, code: Number(argument) || 0 }
       case 'sleep': {
-        const seconds = Number(argument.replace(/s$/, ''))
-        if (Number.isNaN(seconds)) return { runMs: undefined, code: 0 }
+        const unit = secondsPerUnit.get(argument.slice(-1))
+        const seconds = unit ? Number(argument.slice(0, -1)) * unit : Number(argument)
+        if (Number.isNaN(seconds)) return unknown()
         runMs += seconds * 1000
         continue
       }
       default:
-        return { runMs: undefined, code: 0 }
+        return unknown()
     }
   }
-  return argv.length ? { runMs, code: 0 } : { runMs: undefined, code: 0 }
+  return argv.length ? { runMs, code: 0 } : unknown()
 }

@@ -96,6 +96,39 @@ t.test('annotations decide how a simulated pod runs', async (t) => {
   })
 })
 
+t.test('pods follow a normal life without annotations', async (t) => {
+  await simulate(5, async (world, start) => {
+    await start()
+    const app = { name: 'c', image: 'example.test/kubectl:1', args: ['--verbose'] }
+    const once = { restartPolicy: 'Never', containers: [app] }
+    const job = (name: string, command: string[]) => {
+      const made = pod(name, { ...once, containers: [{ ...app, command, args: [] }] })
+      made.metadata.ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name, uid: name }]
+      return made
+    }
+    const initContainers = [
+      { ...app, name: 'sidecar', restartPolicy: 'Always' },
+      { ...app, name: 'init' },
+    ]
+    const cases: [Loose, string][] = [
+      [pod('init', { initContainers }), 'Running'],
+      [pod('non-root', { securityContext: { runAsNonRoot: true }, containers: [app] }), 'Running'],
+      [pod('root-image', { securityContext: { runAsNonRoot: true } }), 'Pending'],
+      [pod('csi', { volumes: [{ name: 'v', csi: { driver: 'example.test' } }] }), 'Running'],
+      [pod('bare', once), 'Running'],
+      [pod('hook', once, { 'helm.sh/hook': 'test' }), 'Succeeded'],
+      [job('job', ['/migrate']), 'Succeeded'],
+      [job('polls', ['sh', '-c', 'while true; do nc -z db 5432 && break; done']), 'Succeeded'],
+      [job('fails', ['false']), 'Failed'],
+      [job('idles', ['sleep', 'infinity']), 'Running'],
+      [job('sleeps', ['sh', '-c', 'sleep 1h; /migrate']), 'Running'],
+    ]
+    for (const [each] of cases) world.api.put('pods', each)
+    await world.run(10_000)
+    for (const [{ metadata }, phase] of cases) t.equal(world.api.get('pods', `default/${metadata.name}`).status.phase, phase, metadata.name)
+  })
+})
+
 t.test('a kubelet that crashes at any moment loses no pod and starts no container twice', async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
     await simulate(seed, async (world, start) => {

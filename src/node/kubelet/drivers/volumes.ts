@@ -13,6 +13,8 @@ export function createFileVolumes(): Volumes {
   return {
     async setUp(directory, content) {
       switch (content.type) {
+        case 'unsupported':
+          throw new Error(content.message)
         case 'host':
           await prepareHostPath(content.path, content.hostType)
           return content.path
