@@ -74,7 +74,7 @@ export function ordersOf(fault: Fault, id: string, actors: readonly StageActor[]
     case 'clock':
       return clockOrders(fault as ClockFault, id, chosen)
     default:
-      throw new CodedError('InvalidPlan', `Cannot carry out "${fault.type}": no such kind of fault`)
+      throw new CodedError('InvalidPlan', `Cannot inject "${fault.type}": unknown fault type`)
   }
 }
 

@@ -75,7 +75,7 @@ function faultsOf(kind: string, spec: PlanReader): Record<string, unknown>[] {
     case 'HTTPChaos':
       return [httpFault(spec)]
     default:
-      return refusePlan('kind', `is ${show(kind)}: there is no fault for it`)
+      return refusePlan('kind', `is ${show(kind)}, which is not supported`)
   }
 }
 
@@ -88,7 +88,7 @@ function podAction(spec: PlanReader): string {
 function target(spec: PlanReader): { actors: readonly string[]; pick: unknown } {
   const mode = spec.choice('mode', ['one', 'all', 'fixed', 'fixed-percent', 'random-max-percent'], 'one')
   if (mode === 'fixed-percent' || mode === 'random-max-percent')
-    refusePlan(spec.at('mode'), `is ${show(mode)}: say how many with mode fixed and value`)
+    refusePlan(spec.at('mode'), `is ${show(mode)}, which is not supported: use mode "fixed" with a value`)
   const pick = mode === 'fixed' ? Number(spec.take('value')) : mode
   return { actors: selected(spec.object('selector')), pick }
 }
@@ -108,8 +108,8 @@ function selected(selector: PlanReader): readonly string[] {
     labels.end()
   }
   for (const field of ['fieldSelectors', 'expressionSelectors', 'annotationSelectors', 'nodes', 'nodeSelectors', 'podPhaseSelectors'])
-    if (selector.has(field)) refusePlan(selector.at(field), 'is not known: actors are selected by pods or labelSelectors')
-  if (found.length === 0) refusePlan(selector.path, 'names no actors: use pods, or the labels troupe.dev/actor and troupe.dev/role')
+    if (selector.has(field)) refusePlan(selector.at(field), 'is not supported: select actors with pods or labelSelectors')
+  if (found.length === 0) refusePlan(selector.path, 'selects no actors: use pods, or the labels troupe.dev/actor and troupe.dev/role')
   return found
 }
 
@@ -120,7 +120,8 @@ function networkFault(spec: PlanReader): Record<string, unknown> {
   const other = spec.has('target') ? selected(spec.object('target').object('selector')) : ['*']
   if (action === 'partition')
     return { type: 'partition', a: own, b: other, direction: direction === 'both' ? 'both' : direction === 'to' ? 'a-to-b' : 'b-to-a' }
-  if (direction === 'both') refusePlan(spec.at('direction'), `is "both": a ${action} goes one way, write one resource for each`)
+  if (direction === 'both')
+    refusePlan(spec.at('direction'), `is "both", but ${action} applies to one direction: write one resource for each`)
   const way = direction === 'to' ? { from: own, to: other } : { from: other, to: own }
   const more = spec.object(action)
   switch (action) {
@@ -140,7 +141,7 @@ function networkFault(spec: PlanReader): Record<string, unknown> {
 /** Chaos Mesh writes percents as text: "25". */
 function percentOf(reader: PlanReader, name: string): number {
   const value = Number(reader.take(name))
-  if (!(value >= 0 && value <= 100)) refusePlan(reader.at(name), `is ${show(reader.take(name))}, it must be a percentage`)
+  if (!(value >= 0 && value <= 100)) refusePlan(reader.at(name), `is ${show(reader.take(name))}, but must be a percentage`)
   return value / 100
 }
 
@@ -165,14 +166,15 @@ function callsOf(spec: PlanReader): { calls?: string[] } {
     .texts('methods')
     .map(
       (method) =>
-        callOfMethod[method.toUpperCase()] ?? refusePlan(spec.at('methods'), `has ${show(method)}, there are READ, WRITE, FSYNC, FLUSH`),
+        callOfMethod[method.toUpperCase()] ??
+        refusePlan(spec.at('methods'), `contains ${show(method)}; supported methods: READ, WRITE, FSYNC, FLUSH`),
     )
   return { calls: [...new Set(calls)] }
 }
 
 function offsetOf(spec: PlanReader): number {
   const offset = parseDuration(spec.take('timeOffset'))
-  return offset ?? refusePlan(spec.at('timeOffset'), `is ${show(spec.take('timeOffset'))}, it must be a duration such as -10m`)
+  return offset ?? refusePlan(spec.at('timeOffset'), `is ${show(spec.take('timeOffset'))}, but must be a duration such as -10m`)
 }
 
 /** A busy CPU is a slower message loop: one millisecond a message for each tenth of load of each worker. */
@@ -186,7 +188,7 @@ function stressFaults(spec: PlanReader): Record<string, unknown>[] {
     faults.push({ type: 'slow', ...actors, perMessageMs: Math.max(1, Math.round(load / 10)) })
   }
   if (stressors.has('memory')) faults.push({ type: 'out-of-memory', ...actors })
-  if (faults.length === 0) refusePlan(stressors.path, 'has neither cpu nor memory')
+  if (faults.length === 0) refusePlan(stressors.path, 'must set cpu or memory')
   return faults
 }
 
@@ -202,15 +204,18 @@ const verbsOfMethod: Readonly<Record<string, string>> = {
 function httpFault(spec: PlanReader): Record<string, unknown> {
   const side = spec.choice('target', ['Request', 'Response'])
   if (spec.has('path') && spec.text('path') !== '*')
-    refusePlan(spec.at('path'), 'is not known: use a plan of our own, which selects by resource')
+    refusePlan(spec.at('path'), 'is not supported: use a Troupe plan, which can select requests by resource')
   const method = spec.has('method') ? spec.text('method').toUpperCase() : undefined
-  const verb = method === undefined ? undefined : (verbsOfMethod[method] ?? refusePlan(spec.at('method'), `is ${show(method)}`))
+  const verb =
+    method === undefined
+      ? undefined
+      : (verbsOfMethod[method] ?? refusePlan(spec.at('method'), `is ${show(method)}, which is not supported`))
   const requests = verb === undefined ? {} : { verb: [verb] }
   if (spec.has('abort') && spec.boolean('abort'))
     return side === 'Response' ? { type: 'api-response-lost', requests } : { type: 'api-error', requests, code: 503 }
   if (spec.has('delay')) return { type: 'api-latency', requests, delayMs: spec.duration('delay', { min: 0 }) }
   if (spec.has('replace')) return { type: 'api-error', requests, code: spec.object('replace').integer('code') }
-  return refusePlan(spec.path, 'has none of abort, delay and replace.code')
+  return refusePlan(spec.path, 'must set abort, delay or replace.code')
 }
 
 /** The field that holds a kind's spec in schedules and templates. */
@@ -226,7 +231,7 @@ const specFieldOf: Readonly<Record<string, string>> = {
 function schedule(spec: PlanReader, name: string, openEndMs: number): Timed {
   const text = spec.text('schedule')
   const everyMs = /^@every /.test(text) ? parseDuration(text.slice('@every '.length).trim()) : undefined
-  if (everyMs === undefined) refusePlan(spec.at('schedule'), `is ${show(text)}, it must be @every and a duration`)
+  if (everyMs === undefined) refusePlan(spec.at('schedule'), `is ${show(text)}, but must be @every followed by a duration`)
   const kind = spec.text('type')
   const inner = stepsOf(kind, spec.object(specFieldOf[kind] ?? kind), name, Math.min(defaultMs, (everyMs as number) / 2))
   const lengthMs = Math.max(openEndMs, (everyMs as number) * 3)
@@ -242,7 +247,7 @@ function workflow(spec: PlanReader, name: string): Timed {
   let count = 0
   const play = (which: string, atMs: number, above: readonly string[]): Timed => {
     const template = templates.get(which) ?? refusePlan(spec.path, `has no template ${show(which)}`)
-    if (above.includes(which)) refusePlan(template.path, `contains itself: ${[...above, which].join(' > ')}`)
+    if (above.includes(which)) refusePlan(template.path, `has a cycle: ${[...above, which].join(' > ')}`)
     const type = template.text('templateType')
     const deadline = template.has('deadline') ? template.duration('deadline', { min: 1 }) : undefined
     if (type === 'Suspend') return { steps: [], lengthMs: deadline ?? refusePlan(template.at('deadline'), 'is missing') }

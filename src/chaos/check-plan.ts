@@ -17,7 +17,7 @@ export interface Judgement {
 
 /** Throws code 'InvalidPlan', details {path}, for a plan that cannot be carried out here. */
 export function checkPlan(plan: Plan, stage: StageName, actors: readonly StageActor[]): Judgement {
-  if (plan.stage !== 'any' && plan.stage !== stage) refusePlan('stage', `is ${show(plan.stage)}, but this is ${show(stage)}`)
+  if (plan.stage !== 'any' && plan.stage !== stage) refusePlan('stage', `is ${show(plan.stage)}, but the execution mode is ${show(stage)}`)
   for (const [i, step] of plan.steps.entries()) {
     const path = `steps[${i}]`
     checkFault(step.fault, stage, actors, `${path}.fault`)
@@ -27,7 +27,10 @@ export function checkPlan(plan: Plan, stage: StageName, actors: readonly StageAc
   for (const [i, { check }] of plan.probes.entries()) {
     if (check.type === 'actor') mustMean(check.actors, actors, `probes[${i}].check.actors`)
     if (stage === 'sim' && (check.type === 'command' || check.type === 'http'))
-      refusePlan(`probes[${i}].check.type`, `is ${show(check.type)}, which the simulator cannot do: it has neither programs nor sockets`)
+      refusePlan(
+        `probes[${i}].check.type`,
+        `is ${show(check.type)}, which the simulator does not support: it cannot run programs or open sockets`,
+      )
   }
   const unsafeSteps = plan.steps.filter(({ fault }) => withinOf(fault, actors) === 'unsafe').map(({ name }) => name)
   return { within: unsafeSteps.length > 0 ? 'unsafe' : 'safe', unsafeSteps }
@@ -36,7 +39,8 @@ export function checkPlan(plan: Plan, stage: StageName, actors: readonly StageAc
 /** The same for one fault. */
 export function checkFault(fault: Fault, stage: StageName, actors: readonly StageActor[], path = 'fault'): void {
   const kind = catalogue[fault.type]
-  if (!kind.stages.includes(stage)) refusePlan(path, `is a ${fault.type}, which ${show(stage)} cannot do; ${kind.stages.join(', ')} can`)
+  if (!kind.stages.includes(stage))
+    refusePlan(path, `has type ${fault.type}, which mode ${show(stage)} does not support; supported modes: ${kind.stages.join(', ')}`)
   for (const { parameter, globs } of actorGlobs(fault)) mustMean(globs, actors, `${path}.${parameter}`)
   if ('requests' in fault) {
     mustSend(fault.requests.actor, actors, `${path}.requests.actor`)
@@ -44,18 +48,18 @@ export function checkFault(fault: Fault, stage: StageName, actors: readonly Stag
   }
   if (kind.layer === 'disk' && 'actors' in fault) {
     const other = actors.find((actor) => matchesActor(fault.actors, actor) && actor.role !== 'store-replica')
-    if (other) refusePlan(`${path}.actors`, `means ${show(other.name)}, which has no disk: only store replicas do`)
+    if (other) refusePlan(`${path}.actors`, `matches ${show(other.name)}, but disk faults apply only to store replicas`)
   }
   if ('pick' in fault && typeof fault.pick === 'number') {
     const meant = actors.filter((actor) => matchesActor(fault.actors, actor)).length
-    if (fault.pick > meant) refusePlan(`${path}.pick`, `is ${fault.pick}, but only ${meant} actors are meant`)
+    if (fault.pick > meant) refusePlan(`${path}.pick`, `is ${fault.pick}, but only ${meant} actors match`)
   }
   if (
     'pick' in fault &&
     fault.pick === 'leader' &&
     !actors.some((actor) => actor.role === 'store-replica' && matchesActor(fault.actors, actor))
   )
-    refusePlan(`${path}.pick`, 'is "leader", but no store replica is meant')
+    refusePlan(`${path}.pick`, 'is "leader", but no store replica matches')
   if (fault.type === 'partition') {
     const both = actors.find(
       (actor) => matchesActor(fault.a, actor) && matchesActor(fault.b, actor) && !fault.b.includes('*') && !fault.a.includes('*'),
@@ -75,5 +79,5 @@ function mustSend(globs: readonly string[] | undefined, actors: readonly StageAc
 function mustMean(globs: readonly string[], actors: readonly StageActor[], path: string): void {
   for (const glob of globs)
     if (!actors.some((actor) => matchesActor([glob], actor)))
-      refusePlan(path, `has ${show(glob)}, which means no actor; there are ${actors.map(({ name }) => name).join(', ')}`)
+      refusePlan(path, `contains ${show(glob)}, which matches no actor; available actors: ${actors.map(({ name }) => name).join(', ')}`)
 }

@@ -74,7 +74,7 @@ class Run {
   async play(): Promise<ChaosResult> {
     const startedAt = this.#stage.clock.now()
     const { signal } = this.#options
-    const stop = (): void => this.#abort('it was told to stop')
+    const stop = (): void => this.#abort('the run was cancelled')
     signal?.addEventListener('abort', stop, { once: true })
     if (signal?.aborted) stop()
     const gone = (): void => this.#abort('the cluster was stopped')
@@ -114,7 +114,7 @@ class Run {
     this.#tell({ type: 'phase', phase: 'before' })
     for (const probe of this.#plan.probes) if (probe.phases.includes('before')) await this.#mustHold(probe, 'before', probe.timeoutMs)
     if (this.#reasons.length > 0) {
-      this.#abort('the cluster was not steady before')
+      this.#abort('the cluster was not healthy before the plan started')
       return undefined
     }
     const run = `${Math.floor(clock.now() / 1000).toString(36)}-${this.#random.below(36 ** 4).toString(36)}`
@@ -142,12 +142,12 @@ class Run {
     const missing = (): string[] => this.#stage.actors().flatMap(({ name, running }) => (running ? [] : [name]))
     const isGone = (): boolean => this.#stage.signal?.aborted === true
     while (missing().length > 0 && clock.monotonic() < deadline && !isGone()) await sleep(clock, settlePollMs)
-    if (missing().length > 0) this.#reasons.push(`not running again after ${this.#plan.settleMs} ms: ${missing().join(', ')}`)
+    if (missing().length > 0) this.#reasons.push(`actors did not recover within ${this.#plan.settleMs} ms: ${missing().join(', ')}`)
     const left = () => Math.max(1_000, deadline - clock.monotonic())
     await workload?.stop()
     if (isGone()) return undefined
     const result = await workload?.verify(left()).catch((error: unknown) => {
-      this.#reasons.push(`what was written cannot be read: ${messageOf(error)}`)
+      this.#reasons.push(`cannot read back the workload's writes: ${messageOf(error)}`)
       return undefined
     })
     this.#tell({ type: 'phase', phase: 'after' })
@@ -162,7 +162,7 @@ class Run {
     const failed = this.#failed || (workload?.lost.length ?? 0) > 0 || (this.#reasons.length > 0 && this.#aborted === '')
     if (failed) return { outcome: 'failed', within, reasons: this.#reasons }
     if (this.#aborted !== '') return { outcome: 'aborted', within, reasons: [this.#aborted, ...this.#reasons] }
-    const idle = [...this.#steps].filter(([, { hits }]) => hits === 0).map(([name]) => `step "${name}" never acted`)
+    const idle = [...this.#steps].filter(([, { hits }]) => hits === 0).map(([name]) => `step "${name}" never took effect`)
     return idle.length > 0 && !this.#options.mayIdle
       ? { outcome: 'inconclusive', within, reasons: idle }
       : { outcome: 'passed', within, reasons: [] }
@@ -265,7 +265,7 @@ class Run {
       if (found === undefined) return this.#looked(probe, phase, undefined)
       if (clock.monotonic() >= deadline) {
         this.#looked(probe, phase, found)
-        this.#reasons.push(`probe "${probe.name}" does not hold ${phase}: ${found}`)
+        this.#reasons.push(`probe "${probe.name}" failed ${phase} the plan: ${found}`)
         return
       }
       await sleep(clock, Math.min(settlePollMs, probe.everyMs))
@@ -277,15 +277,15 @@ class Run {
       const found = await look(this.#stage, probe)
       this.#looked(probe, 'during', found)
       if (found !== undefined && probe.tolerance === 0 && probe.abort) {
-        this.#reasons.push(`probe "${probe.name}" did not hold: ${found}`)
+        this.#reasons.push(`probe "${probe.name}" failed: ${found}`)
         this.#failed = true
-        return this.#abort(`probe "${probe.name}" did not hold`)
+        return this.#abort(`probe "${probe.name}" failed`)
       }
       await this.#rest(probe.everyMs)
     }
     const { looks, failures, lastFound } = this.#probes.get(`${probe.name}/during`) ?? { looks: 0, failures: 0 }
     if (looks === 0 || failures / looks <= probe.tolerance) return
-    this.#reasons.push(`probe "${probe.name}" did not hold in ${failures} of ${looks} looks: ${lastFound}`)
+    this.#reasons.push(`probe "${probe.name}" failed ${failures} of ${looks} checks: ${lastFound}`)
   }
 
   #looked({ name }: Probe, phase: ProbePhase, found: string | undefined): void {
@@ -339,14 +339,14 @@ class Run {
       work.catch((error: unknown) => {
         this.#reasons.push(messageOf(error))
         this.#failed = true
-        this.#abort(`a step cannot be carried out: ${messageOf(error)}`)
+        this.#abort(`cannot run a step: ${messageOf(error)}`)
       }),
     )
   }
 
   #happened({ type, actor, reason }: StageEvent): void {
     this.#tell({ type: 'actor', event: type, actor, ...(reason === undefined ? {} : { reason }) })
-    if (type === 'degraded') this.#reasons.push(`"${actor}" gave up: ${reason ?? 'too many restarts'}`)
+    if (type === 'degraded') this.#reasons.push(`"${actor}" is degraded: ${reason ?? 'too many restarts'}`)
     const open = this.#recoveries.findLast((recovery) => recovery.actor === actor && recovery.ms === undefined)
     // A start that failed is no second death: it is away all the time.
     if (type === 'ended' && !open) this.#recoveries.push({ actor, atMs: this.#now(), reason: reason ?? '' })
@@ -384,7 +384,7 @@ export class Injections {
   /** Throws code 'NoSuchFault'. */
   async heal(id: string): Promise<number> {
     const injection = this.#live.get(id)
-    if (!injection) throw new CodedError('NoSuchFault', `Cannot heal "${id}": no such fault is in force`)
+    if (!injection) throw new CodedError('NoSuchFault', `Cannot heal "${id}": no active fault has this id`)
     this.#live.delete(id)
     return injection.heal()
   }

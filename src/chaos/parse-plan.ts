@@ -26,10 +26,10 @@ export function parsePlanText(text: string): Plan {
     if (error instanceof YamlError) throw new CodedError('InvalidPlan', `Cannot read the plan: ${error.message}`)
     throw error
   }
-  if (documents.length === 0) throw new CodedError('InvalidPlan', 'Cannot read the plan: there is none in the file')
+  if (documents.length === 0) throw new CodedError('InvalidPlan', 'Cannot read the plan: the file is empty')
   if (documents.every(isChaosMesh)) return parsePlan(planOfChaosMesh(documents))
   if (documents.length > 1)
-    throw new CodedError('InvalidPlan', 'Cannot read the plan: a file holds one plan, or resources of chaos-mesh.org')
+    throw new CodedError('InvalidPlan', 'Cannot read the plan: a file must contain either one plan or only chaos-mesh.org resources')
   return parsePlan(documents[0])
 }
 
@@ -49,7 +49,7 @@ export function parsePlan(value: unknown): Plan {
   for (const list of ['steps', 'probes'] as const) {
     const seen = new Set<string>()
     for (const [i, { name }] of plan[list].entries()) {
-      if (seen.has(name)) refusePlan(`${list}[${i}].name`, `is ${show(name)}, which another of the ${list} has`)
+      if (seen.has(name)) refusePlan(`${list}[${i}].name`, `is ${show(name)}, but ${list} must have unique names`)
       seen.add(name)
     }
   }
@@ -60,13 +60,13 @@ export function parsePlan(value: unknown): Plan {
 /** Contradictions in when a step happens. */
 function checkTimes(step: Step, { durationMs }: Plan, path: string): void {
   const { lasts } = catalogue[step.fault.type]
-  if (step.forMs !== undefined && !lasts) refusePlan(`${path}.for`, `cannot be: a ${step.fault.type} happens once and has no length`)
+  if (step.forMs !== undefined && !lasts) refusePlan(`${path}.for`, `is not allowed: ${step.fault.type} is a one-time fault`)
   if (step.times !== undefined && step.everyMs === undefined && step.when === undefined)
-    refusePlan(`${path}.times`, 'needs every or when: a step at one time happens once')
-  if (step.when && step.everyMs !== undefined) refusePlan(`${path}.every`, 'cannot be with when: a step goes by time or by a trigger')
+    refusePlan(`${path}.times`, 'requires "every" or "when"')
+  if (step.when && step.everyMs !== undefined) refusePlan(`${path}.every`, 'cannot be combined with "when"')
   if (step.everyMs !== undefined && lasts && (step.forMs === undefined || step.forMs >= step.everyMs))
-    refusePlan(`${path}.for`, `must be shorter than every (${step.everyMs} ms): a fault cannot be in force twice`)
-  if (step.atMs >= durationMs) refusePlan(`${path}.at`, `is ${step.atMs} ms, which is not within the plan's ${durationMs} ms`)
+    refusePlan(`${path}.for`, `must be shorter than "every" (${step.everyMs} ms), so that injections do not overlap`)
+  if (step.atMs >= durationMs) refusePlan(`${path}.at`, `is ${step.atMs} ms, but the plan ends at ${durationMs} ms`)
   if (step.fault.type === 'partition') {
     const { a, b } = step.fault
     const same = a.find((glob) => b.includes(glob))
@@ -86,7 +86,7 @@ function parseStep(value: unknown, i: number): Step {
   const reader = new PlanReader(value, `steps[${i}]`)
   const fault = parseFault(reader.take('fault'), reader.at('fault'))
   const [forMs, everyMs] = [durationOf(reader, 'for'), durationOf(reader, 'every')]
-  if (everyMs === 0) refusePlan(reader.at('every'), 'is 0, it must be longer')
+  if (everyMs === 0) refusePlan(reader.at('every'), 'must be greater than 0')
   const step: Step = {
     name: reader.text('name', `${i + 1}-${fault.type}`),
     fault,
@@ -107,7 +107,7 @@ export function parseFault(value: unknown, path = 'fault'): Fault {
   if (value === undefined) refusePlan(path, 'is missing')
   const reader = new PlanReader(value, path)
   const type: unknown = reader.take('type')
-  if (!isFaultType(type)) refusePlan(reader.at('type'), `is ${show(type)}, it must be one of ${faultTypes.join(', ')}`)
+  if (!isFaultType(type)) refusePlan(reader.at('type'), `is ${show(type)}, but must be one of ${faultTypes.join(', ')}`)
   const fault: Record<string, unknown> = { type }
   for (const [name, parameter] of Object.entries(catalogue[type as FaultType].parameters)) {
     if (!reader.has(name) && !parameter.required) {
@@ -149,7 +149,7 @@ function parsePick(reader: PlanReader, name: string): Pick {
   const value = reader.take(name)
   if (value === 'all' || value === 'one' || value === 'leader') return value
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 1) return value
-  return refusePlan(reader.at(name), `is ${show(value)}, it must be all, one, leader or a number of at least 1`)
+  return refusePlan(reader.at(name), `is ${show(value)}, but must be all, one, leader or a number of at least 1`)
 }
 
 const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection', 'connect', 'read', 'write', '*']
@@ -172,7 +172,7 @@ function parseTrigger(reader: PlanReader): Trigger {
     ? 'requests'
     : reader.has('actors')
       ? 'actor'
-      : refusePlan(reader.path, 'names neither requests nor actors')
+      : refusePlan(reader.path, 'must set "requests" or "actors"')
   reader.take('type')
   const count = reader.integer('count', { min: 1, max: 1_000_000 }, 1)
   let trigger: Trigger
@@ -210,7 +210,7 @@ function parseCheck(reader: PlanReader): Check {
   switch (type) {
     case 'http':
       check = { type, url: reader.text('url'), status: reader.integer('status', { min: 100, max: 599 }, 200) }
-      if (!/^https?:\/\//.test(check.url)) refusePlan(reader.at('url'), `is ${show(check.url)}, it must begin with http:// or https://`)
+      if (!/^https?:\/\//.test(check.url)) refusePlan(reader.at('url'), `is ${show(check.url)}, but must begin with http:// or https://`)
       break
     case 'object':
       check = parseObjectCheck(reader)
@@ -228,10 +228,10 @@ function parseCheck(reader: PlanReader): Check {
 
 function parseObjectCheck(reader: PlanReader): Check {
   const path = reader.text('path')
-  if (!path.startsWith('/')) refusePlan(reader.at('path'), `is ${show(path)}, it must begin with /`)
+  if (!path.startsWith('/')) refusePlan(reader.at('path'), `is ${show(path)}, but must begin with /`)
   const field = reader.has('field') ? reader.text('field') : reader.take('field')
   const equals = reader.take('equals')
-  if ((field === undefined) !== (equals === undefined)) refusePlan(reader.path, 'must have both field and equals, or neither')
+  if ((field === undefined) !== (equals === undefined)) refusePlan(reader.path, 'must set both "field" and "equals", or neither')
   const condition = reader.has('condition') ? reader.object('condition') : reader.take('condition')
   let wanted: { type: string; status: string } | undefined
   if (condition instanceof PlanReader) {

@@ -7,7 +7,7 @@ import { parseDuration } from './duration.js'
 
 /** Code 'InvalidPlan', details {path}. */
 export function refusePlan(path: string, problem: string): never {
-  throw new CodedError('InvalidPlan', `Cannot use the plan: ${path || 'it'} ${problem}`, { details: { path } })
+  throw new CodedError('InvalidPlan', `Invalid plan: ${path || 'the plan'} ${problem}`, { details: { path } })
 }
 
 export interface Bounds {
@@ -22,7 +22,7 @@ export class PlanReader {
   readonly #asked = new Set<string>()
 
   constructor(value: unknown, path: string) {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) refusePlan(path, `is ${show(value)}, it must be an object`)
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) refusePlan(path, `is ${show(value)}, but must be an object`)
     this.#fields = value as Record<string, unknown>
     this.path = path
   }
@@ -45,11 +45,11 @@ export class PlanReader {
     const value = this.take(name)
     if (value === undefined) return fallback === undefined ? refusePlan(this.at(name), 'is missing') : fallback
     const found = read(value)
-    return found === undefined ? refusePlan(this.at(name), `is ${show(value)}, it must be ${must}`) : found
+    return found === undefined ? refusePlan(this.at(name), `is ${show(value)}, but must be ${must}`) : found
   }
 
   text(name: string, fallback?: string): string {
-    return this.#typed(name, 'text', (value) => (typeof value === 'string' && value !== '' ? value : undefined), fallback)
+    return this.#typed(name, 'a non-empty string', (value) => (typeof value === 'string' && value !== '' ? value : undefined), fallback)
   }
 
   boolean(name: string, fallback?: boolean): boolean {
@@ -68,7 +68,7 @@ export class PlanReader {
   integer(name: string, bounds: Bounds = {}, fallback?: number): number {
     return this.#typed(
       name,
-      `a whole number${range(bounds)}`,
+      `an integer${range(bounds)}`,
       (value) => (typeof value === 'number' && Number.isSafeInteger(value) && inside(value, bounds) ? value : undefined),
       fallback,
     )
@@ -95,7 +95,7 @@ export class PlanReader {
   texts(name: string, fallback?: readonly string[]): readonly string[] {
     return this.#typed(
       name,
-      'text or a list of texts',
+      'a string or a list of strings',
       (value) => {
         const list = Array.isArray(value) ? value : [value]
         return list.length > 0 && list.every((one) => typeof one === 'string' && one !== '') ? (list as string[]) : undefined
@@ -107,7 +107,7 @@ export class PlanReader {
   choices<T extends string>(name: string, choices: readonly T[], fallback?: readonly T[]): readonly T[] {
     const found = this.texts(name, fallback)
     for (const one of found)
-      if (!choices.includes(one as T)) refusePlan(this.at(name), `has ${show(one)}, it must be of ${choices.join(', ')}`)
+      if (!choices.includes(one as T)) refusePlan(this.at(name), `contains ${show(one)}; valid values: ${choices.join(', ')}`)
     return found as readonly T[]
   }
 
@@ -124,7 +124,7 @@ export class PlanReader {
   end(): void {
     const known = [...this.#asked]
     for (const name of Object.keys(this.#fields))
-      if (!this.#asked.has(name)) refusePlan(this.at(name), `is unknown; there are ${known.sort().join(', ')}`)
+      if (!this.#asked.has(name)) refusePlan(this.at(name), `is an unknown field; valid fields: ${known.sort().join(', ')}`)
   }
 }
 

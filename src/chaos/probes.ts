@@ -17,7 +17,7 @@ export async function look(stage: Stage, { check, timeoutMs }: Pick<Probe, 'chec
 
 function within<T>({ clock }: Stage, ms: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = clock.after(ms, () => reject(new CodedError('DeadlineExceeded', `no answer within ${ms} ms`)))
+    const timer = clock.after(ms, () => reject(new CodedError('DeadlineExceeded', `no response within ${ms} ms`)))
     const settle =
       <A>(run: (value: A) => void) =>
       (value: A): void => {
@@ -32,11 +32,11 @@ async function perform(stage: Stage, check: Check, timeoutMs: number): Promise<F
   switch (check.type) {
     case 'http': {
       const status = await stage.http?.(check.url, timeoutMs)
-      return status === check.status ? undefined : `${check.url} answers ${status}, not ${check.status}`
+      return status === check.status ? undefined : `${check.url} returned ${status}, expected ${check.status}`
     }
     case 'command': {
       const code = await stage.command?.(check.command, timeoutMs)
-      return code === check.exitCode ? undefined : `${check.command[0]} exits with ${code}, not ${check.exitCode}`
+      return code === check.exitCode ? undefined : `${check.command[0]} exited with ${code}, expected ${check.exitCode}`
     }
     case 'actor': {
       const wrong = stage.actors().filter((actor) => matchesActor(check.actors, actor) && actor.running !== check.running)
@@ -54,18 +54,18 @@ interface Conditions {
 async function lookAtObject({ transport }: Stage, check: Check & { type: 'object' }, timeoutMs: number): Promise<Finding> {
   const { path, exists, field, equals, condition } = check
   const { status, body } = await transport.request({ method: 'GET', path, headers: { 'user-agent': userAgent } }, { timeoutMs })
-  if (!exists) return status === 404 ? undefined : `${path} answers ${status}, not 404`
-  if (status !== 200) return `${path} answers ${status}`
+  if (!exists) return status === 404 ? undefined : `${path} returned ${status}, expected 404`
+  if (status !== 200) return `${path} returned ${status}`
   if (field === undefined && !condition) return undefined
   const object = JSON.parse(new TextDecoder().decode(body)) as Conditions
   if (field !== undefined) {
     const value = field.split('.').reduce<unknown>((at, name) => (at as Record<string, unknown> | undefined)?.[name], object)
     if (JSON.stringify(value) !== JSON.stringify(equals))
-      return `${path} has ${field} ${JSON.stringify(value)}, not ${JSON.stringify(equals)}`
+      return `${path}: ${field} is ${JSON.stringify(value)}, expected ${JSON.stringify(equals)}`
   }
   if (condition) {
     const found = object.status?.conditions?.find(({ type }) => type === condition.type)?.status
-    if (found !== condition.status) return `${path} has condition ${condition.type} ${found ?? 'missing'}, not ${condition.status}`
+    if (found !== condition.status) return `${path}: condition ${condition.type} is ${found ?? 'missing'}, expected ${condition.status}`
   }
   return undefined
 }

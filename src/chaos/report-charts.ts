@@ -28,7 +28,7 @@ export function bandsOf({ plan, events, recoveries, lengthMs }: ChaosResult): Ba
   for (const event of events) {
     if (event.type === 'injected') {
       const healed = events.find((other) => other.type === 'healed' && other.id === event.id)
-      const hits = healed?.type === 'healed' ? `, acted ${healed.hits} times` : ''
+      const hits = healed?.type === 'healed' ? `, hits: ${healed.hits}` : ''
       bands.push({
         kind: 'fault',
         row: byKind ? event.fault.type : event.step,
@@ -61,7 +61,7 @@ export function timelineChart(bands: readonly Band[], lengthMs: number): string 
     )
     return `<text class="label" x="${left - 8}" y="${y + 12}">${text(shorten(row))}</text>${marks.join('')}`
   })
-  return svg(height, `timeline of faults, deaths and failed probes`, axis(height - 24, lengthMs) + parts.join(''))
+  return svg(height, 'timeline of faults, crashes and failed probes', axis(height - 24, lengthMs) + parts.join(''))
 }
 
 /** One thing that took a time. */
@@ -159,7 +159,7 @@ export function rateChart(workload: WorkloadResult, bands: readonly Band[], leng
   })
   const perSecond = Math.round((most * 1_000) / slotMs)
   const label = `<text class="label" x="${left - 8}" y="${top + 8}">${perSecond}/s</text>`
-  return svg(height, 'writes a second by outcome', shades(bands, lengthMs, top, bottom) + label + bars.join('') + axis(bottom, lengthMs))
+  return svg(height, 'writes per second by outcome', shades(bands, lengthMs, top, bottom) + label + bars.join('') + axis(bottom, lengthMs))
 }
 
 /** Dots that one can still tell apart: all that went wrong, and of the rest at most so many. */

@@ -40,9 +40,9 @@ export interface ReportMore {
 export function checksSection(checks: readonly Check[]): string {
   const rows = checks.map(
     ({ name, lookedAt, found }) =>
-      `<tr><td><i class="mark ${found.length === 0 ? 'good' : 'bad'}">${found.length === 0 ? '✓' : '✗'}</i>${text(name)}</td><td>${text(lookedAt)}</td><td>${found.length === 0 ? 'nothing wrong' : found.slice(0, 5).map(text).join('<br>')}</td></tr>`,
+      `<tr><td><i class="mark ${found.length === 0 ? 'good' : 'bad'}">${found.length === 0 ? '✓' : '✗'}</i>${text(name)}</td><td>${text(lookedAt)}</td><td>${found.length === 0 ? 'passed' : found.slice(0, 5).map(text).join('<br>')}</td></tr>`,
   )
-  return `<section><h2>What was checked</h2><div class="scroll"><table><thead><tr><th>check</th><th>looked at</th><th>found</th></tr></thead><tbody>${rows.join('')}</tbody></table></div></section>`
+  return `<section><h2>Checks</h2><div class="scroll"><table><thead><tr><th>check</th><th>scope</th><th>result</th></tr></thead><tbody>${rows.join('')}</tbody></table></div></section>`
 }
 
 export function commandsSection(commands: readonly CommandRun[], bands: readonly Band[], lengthMs: number): string {
@@ -60,9 +60,9 @@ export function commandsSection(commands: readonly CommandRun[], bands: readonly
     kind: ok ? 'acknowledged' : 'unknown',
     title: `${what}: ${ok ? 'done' : said} in ${formatDuration(Math.round(ms))}`,
   }))
-  return `<section><h2>kubectl</h2>${dotPlot(dots, bands, lengthMs, 'how long each command took')}
-<p class="legend"><i class="acknowledged"></i>done <i class="unknown"></i>failed, and tried again</p>
-${table(['command', 'runs', 'failed', 'median', '95 of 100', 'longest', 'complaints'], rows)}</section>`
+  return `<section><h2>kubectl</h2>${dotPlot(dots, bands, lengthMs, 'duration of each command')}
+<p class="legend"><i class="acknowledged"></i>done <i class="unknown"></i>failed and retried</p>
+${table(['command', 'runs', 'failed', 'median', 'p95', 'longest', 'errors'], rows)}</section>`
 }
 
 export function memorySection(memory: readonly MemorySeries[], lengthMs: number): string {
@@ -78,10 +78,10 @@ export function memorySection(memory: readonly MemorySeries[], lengthMs: number)
       `${slopeBytesPerMinute >= 0 ? '+' : '−'}${Math.round(Math.abs(slopeBytesPerMinute) / 1024)} KiB/min`,
     ])
   const wholeWords = whole
-    ? `The whole process: ${mib(whole.peakBytes)} at its peak, ${whole.slopeBytesPerMinute >= 0 ? '+' : '−'}${mib(Math.abs(whole.slopeBytesPerMinute))} a minute after the first quarter.`
+    ? `Whole process: peak ${mib(whole.peakBytes)}, trend ${whole.slopeBytesPerMinute >= 0 ? '+' : '−'}${mib(Math.abs(whole.slopeBytesPerMinute))} per minute after the first quarter of the run.`
     : ''
   return `<section><h2>Memory</h2><p>Heap and buffers of every actor. ${wholeWords}</p>${curves(actors, lengthMs)}
-<details class="inline"><summary>${actors.length} actors</summary>${table(['actor', 'peak', 'in the end', 'trend of the lows'], rows)}</details></section>`
+<details class="inline"><summary>${actors.length} actors</summary>${table(['actor', 'peak', 'final', 'baseline trend'], rows)}</details></section>`
 }
 
 const mib = (bytes: number): string => `${(bytes / 1024 / 1024).toFixed(1)} MiB`

@@ -21,19 +21,19 @@ export function reportHtml(result: ChaosResult, { checks = [], commands = [], me
 <title>${text(title)}</title><style>${style}</style></head><body><main>
 <header><h1>${text(plan.name)}</h1><p class="verdict ${verdict.outcome}">${text(headline(result))}</p>
 <p class="meta">${stage === 'sim' ? 'simulated, virtual time' : 'real threads'} · ${new Date(startedAt).toISOString()} · ${formatDuration(lengthMs)} · seed ${text(plan.seed)} · ${
-    verdict.within === 'safe' ? 'within what the system promises' : 'outside what the system promises: it may lose'
+    verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
   }</p></header>
 ${reasonList(verdict.reasons)}
 <section class="cards">${cards(result)}</section>
 ${checks.length > 0 ? checksSection(checks) : ''}
-<section><h2>What happened</h2>${timelineChart(bandsOf(result), lengthMs)}</section>
+<section><h2>Timeline</h2>${timelineChart(bandsOf(result), lengthMs)}</section>
 ${workload ? writesSection(workload, result) : ''}
 ${commandsSection(commands, faultBands(result), lengthMs)}
 ${memorySection(memory, lengthMs)}
 <section><h2>Faults</h2>${faultTable(result)}</section>
 ${recoverySection(result)}
 ${probeSection(result)}
-<details><summary>The plan</summary><pre>${text(JSON.stringify(plan, null, 2))}</pre></details>
+<details><summary>Plan</summary><pre>${text(JSON.stringify(plan, null, 2))}</pre></details>
 </main></body></html>
 `
 }
@@ -51,9 +51,10 @@ function reasonList(reasons: readonly string[]): string {
 }
 
 function headline({ verdict, workload }: ChaosResult): string {
-  const words = { passed: 'passed', failed: 'failed', aborted: 'ended early', inconclusive: 'proves nothing' }[verdict.outcome]
+  const words = { passed: 'Passed', failed: 'Failed', aborted: 'Aborted', inconclusive: 'Inconclusive' }[verdict.outcome]
+  if (verdict.outcome !== 'passed' && !workload?.lost.length) return [words, ...verdict.reasons.slice(0, 1)].join(': ')
   if (!workload) return words
-  const lost = workload.lost.length === 0 ? 'nothing acknowledged was lost' : `${workload.lost.length} acknowledged writes were lost`
+  const lost = workload.lost.length === 0 ? 'no acknowledged write was lost' : `${workload.lost.length} acknowledged writes were lost`
   return `${words}: ${lost}`
 }
 
@@ -63,15 +64,15 @@ function cards({ workload, recoveries, events }: ChaosResult): string {
   const card = (value: string, label: string) => `<div><b>${text(value)}</b><span>${text(label)}</span></div>`
   return [
     card(String(faults), 'faults'),
-    card(String(recoveries.length), 'deaths'),
+    card(String(recoveries.length), 'crashes'),
     ...(times.length > 0
       ? [card(formatDuration(percentile(times, 0.5)), 'median recovery'), card(formatDuration(Math.max(...times)), 'longest recovery')]
       : []),
     ...(workload
       ? [
           card(String(workload.acknowledged), 'writes acknowledged'),
-          card(String(workload.lost.length), 'of them lost'),
-          card(formatDuration(workload.longestGapMs), 'longest without a write'),
+          card(String(workload.lost.length), 'writes lost'),
+          card(formatDuration(workload.longestGapMs), 'longest write outage'),
         ]
       : []),
   ].join('')
@@ -81,7 +82,7 @@ function writesSection(workload: WorkloadResult, result: ChaosResult): string {
   const latencies = workload.writes.filter(({ outcome }) => outcome === 'acknowledged').map(({ ms }) => ms)
   const summary =
     latencies.length > 0
-      ? `Acknowledged in ${formatDuration(percentile(latencies, 0.5))} (median), ${formatDuration(percentile(latencies, 0.99))} (99 of 100), ${formatDuration(Math.max(...latencies))} at most.`
+      ? `Latency: median ${formatDuration(percentile(latencies, 0.5))}, p99 ${formatDuration(percentile(latencies, 0.99))}, maximum ${formatDuration(Math.max(...latencies))}.`
       : 'No write was acknowledged.'
   const bands = faultBands(result)
   return `<section><h2>Writes</h2><p>${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome. ${summary}</p>
@@ -95,15 +96,15 @@ const faultBands = (result: ChaosResult) => bandsOf(result).filter(({ kind }) =>
 
 function faultTable({ plan, steps }: ChaosResult): string {
   const all = faultRows(plan, steps)
-  if (all.length <= rowsShown) return table(['step', 'fault', 'times', 'acted'], all)
+  if (all.length <= rowsShown) return table(['step', 'fault', 'injections', 'hits'], all)
   const kinds = [...new Set(plan.steps.map(({ fault }) => fault.type))].sort()
   const sums = kinds.map((kind) => {
     const own = all.filter((_, i) => plan.steps[i]?.fault.type === kind)
     const sum = (cell: number) => own.reduce((total, row) => total + Number(row[cell]), 0)
     return [kind, String(sum(2)), String(own.filter((row) => row[3] !== '0').length), String(sum(3))]
   })
-  return `${table(['kind', 'put in force', 'of these acted', 'how often in all'], sums)}
-<details class="inline"><summary>every step</summary>${table(['step', 'fault', 'times', 'acted'], all)}</details>`
+  return `${table(['kind', 'injections', 'steps with hits', 'total hits'], sums)}
+<details class="inline"><summary>All steps</summary>${table(['step', 'fault', 'injections', 'hits'], all)}</details>`
 }
 
 function faultRows(plan: ChaosResult['plan'], steps: ChaosResult['steps']): string[][] {
@@ -118,10 +119,10 @@ function recoverySection({ recoveries }: ChaosResult): string {
   const rows = recoveries.map(({ actor, atMs, ms, reason }) => [
     actor,
     formatDuration(atMs),
-    ms === undefined ? 'not back' : formatDuration(ms),
+    ms === undefined ? 'not recovered' : formatDuration(ms),
     reason,
   ])
-  const head = ['actor', 'died at', 'back after', 'why']
+  const head = ['actor', 'crashed at', 'recovery time', 'reason']
   if (rows.length <= rowsShown) return `<section><h2>Recoveries</h2>${table(head, rows)}</section>`
   const causes = [...new Set(recoveries.map(({ reason }) => reason.split(':')[0] ?? ''))].sort()
   const byCause = causes.map((cause) => {
@@ -129,8 +130,8 @@ function recoverySection({ recoveries }: ChaosResult): string {
     const at = (share: number) => (times.length > 0 ? formatDuration(Math.round(percentile(times, share))) : '–')
     return [cause, String(recoveries.filter(({ reason }) => reason.split(':')[0] === cause).length), at(0.5), at(0.95), at(1)]
   })
-  return `<section><h2>Recoveries</h2>${table(['cause', 'deaths', 'median', '95 of 100', 'longest'], byCause)}
-<details class="inline"><summary>every death</summary>${table(head, rows)}</details></section>`
+  return `<section><h2>Recoveries</h2>${table(['cause', 'crashes', 'median', 'p95', 'longest'], byCause)}
+<details class="inline"><summary>All crashes</summary>${table(head, rows)}</details></section>`
 }
 
 function probeSection({ probes }: ChaosResult): string {
@@ -141,5 +142,5 @@ function probeSection({ probes }: ChaosResult): string {
     `${looks - failures} of ${looks}`,
     lastFound ?? '',
   ])
-  return `<section><h2>Probes</h2>${table(['probe', 'phase', 'held', 'last found'], rows)}</section>`
+  return `<section><h2>Probes</h2>${table(['probe', 'phase', 'passed', 'last failure'], rows)}</section>`
 }

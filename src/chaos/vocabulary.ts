@@ -53,6 +53,16 @@ export interface Order {
 
 export const both: readonly StageName[] = ['threads', 'sim']
 
-export const actorsParameter: Parameter = { type: 'actors', about: "actors' names or roles, `*` is any text", required: true }
-export const pickParameter: Parameter = { type: 'pick', about: 'which of them: all, one, leader, or a number', default: 'all' }
-export const probabilityParameter: Parameter = { type: 'probability', about: 'of each that is meant', default: 1, min: 0, max: 1 }
+export const actorsParameter: Parameter = { type: 'actors', about: 'Actor names or roles; `*` is a wildcard', required: true }
+export const pickParameter: Parameter = {
+  type: 'pick',
+  about: 'Which matching actors to affect: all, one, leader, or a number',
+  default: 'all',
+}
+export const probabilityParameter: Parameter = {
+  type: 'probability',
+  about: 'Probability that a matching message is affected',
+  default: 1,
+  min: 0,
+  max: 1,
+}

@@ -156,7 +156,7 @@ async function readBack(
         { method: 'GET', path: writtenBy(run), headers: { 'user-agent': userAgent } },
         { timeoutMs: 5_000 },
       )
-      if (status !== 200) throw new Error(`the API answers ${status}`)
+      if (status !== 200) throw new Error(`the API server returned ${status}`)
       const { items } = JSON.parse(new TextDecoder().decode(body)) as Listed
       return new Map(items.map(({ metadata, data }) => [metadata.name, data?.['value'] ?? '']))
     } catch (error) {
@@ -171,8 +171,8 @@ function summarize(writes: readonly Write[], keys: readonly Key[], stored: Reado
     const value = stored.get(name)
     if (value === acknowledged || (unknown !== undefined && value === unknown)) return []
     return acknowledged === undefined
-      ? [`${name} holds ${value}, which nobody wrote`]
-      : [`${name} holds ${value ?? 'nothing'}, but ${acknowledged} was acknowledged`]
+      ? [`${name} contains ${value}, which was never written`]
+      : [`${name} contains ${value ?? 'nothing'}, but ${acknowledged} was acknowledged`]
   })
   const count = (outcome: Write['outcome']) => writes.filter((write) => write.outcome === outcome).length
   const acknowledgements = writes.filter(({ outcome }) => outcome === 'acknowledged').map(({ atMs, ms }) => atMs + ms)

@@ -66,7 +66,10 @@ t.test('chaos on threads', async (t) => {
 
   await t.test('a bad fault is refused', async (t) => {
     const refused = await cluster.chaos.inject({ type: 'kill', actors: 'etcd' }).catch((error) => error)
-    t.match(refused, { code: 'InvalidPlan', message: /^Cannot use the plan: fault.actors has "etcd", which means no actor; there are / })
+    t.match(refused, {
+      code: 'InvalidPlan',
+      message: /^Invalid plan: fault.actors contains "etcd", which matches no actor; available actors: /,
+    })
     t.equal(await cluster.chaos.heal('nothing').catch(codeOf), 'NoSuchFault')
     t.throws(() => cluster.chaos.run('name: x\nduration: never'), { code: 'InvalidPlan' })
   })

@@ -22,7 +22,7 @@ const refusal = (work: () => unknown): string => {
   try {
     work()
   } catch (error) {
-    return codeOf(error) === 'InvalidPlan' ? messageOf(error).replace('Cannot use the plan: ', '') : `not a refusal: ${messageOf(error)}`
+    return codeOf(error) === 'InvalidPlan' ? messageOf(error).replace('Invalid plan: ', '') : `not a refusal: ${messageOf(error)}`
   }
   return 'it was taken'
 }
@@ -69,25 +69,28 @@ t.test('what is wrong is refused with its place', async (t) => {
   const pause = { type: 'pause', actors: ['store-1'] }
   const cases: [unknown, string][] = [
     [{ name: 'p' }, 'duration is missing'],
-    [{ name: 'p', duration: 'soon' }, 'duration is "soon", it must be a duration such as 250ms or 1.5s from 1 to 86400000 ms'],
-    [{ name: 'p', duration: '1s', stpes: [] }, 'stpes is unknown; there are duration, name, probes, seed, settle, stage, steps'],
-    [step({ type: 'explode' }), `steps[0].fault.type is "explode", it must be one of ${faultTypes.join(', ')}`],
+    [{ name: 'p', duration: 'soon' }, 'duration is "soon", but must be a duration such as 250ms or 1.5s from 1 to 86400000 ms'],
+    [
+      { name: 'p', duration: '1s', stpes: [] },
+      'stpes is an unknown field; valid fields: duration, name, probes, seed, settle, stage, steps',
+    ],
+    [step({ type: 'explode' }), `steps[0].fault.type is "explode", but must be one of ${faultTypes.join(', ')}`],
     [step({ type: 'kill' }), 'steps[0].fault.actors is missing'],
-    [step({ ...kill, pick: 'some' }), 'steps[0].fault.pick is "some", it must be all, one, leader or a number of at least 1'],
-    [step({ ...kill, force: true }), 'steps[0].fault.force is unknown; there are actors, pick, type'],
-    [step(kill, { for: '1s' }), 'steps[0].for cannot be: a kill happens once and has no length'],
-    [step(kill, { times: 3 }), 'steps[0].times needs every or when: a step at one time happens once'],
-    [step(kill, { at: '10s' }), "steps[0].at is 10000 ms, which is not within the plan's 10000 ms"],
-    [step(pause, { every: '1s' }), 'steps[0].for must be shorter than every (1000 ms): a fault cannot be in force twice'],
-    [step(pause, { every: '1s', for: '2s' }), 'steps[0].for must be shorter than every (1000 ms): a fault cannot be in force twice'],
+    [step({ ...kill, pick: 'some' }), 'steps[0].fault.pick is "some", but must be all, one, leader or a number of at least 1'],
+    [step({ ...kill, force: true }), 'steps[0].fault.force is an unknown field; valid fields: actors, pick, type'],
+    [step(kill, { for: '1s' }), 'steps[0].for is not allowed: kill is a one-time fault'],
+    [step(kill, { times: 3 }), 'steps[0].times requires "every" or "when"'],
+    [step(kill, { at: '10s' }), 'steps[0].at is 10000 ms, but the plan ends at 10000 ms'],
+    [step(pause, { every: '1s' }), 'steps[0].for must be shorter than "every" (1000 ms), so that injections do not overlap'],
+    [step(pause, { every: '1s', for: '2s' }), 'steps[0].for must be shorter than "every" (1000 ms), so that injections do not overlap'],
     [step({ type: 'partition', a: ['store-1'], b: ['store-2', 'store-1'] }), 'steps[0].fault puts "store-1" on both sides of a partition'],
-    [step({ type: 'drop', from: ['a'], to: ['b'], probability: 2 }), 'steps[0].fault.probability is 2, it must be a number from 0 to 1'],
-    [step({ type: 'api-error', requests: {}, code: 418 }), 'steps[0].fault.code is 418, it must be one of 409, 410, 429, 500, 503, 504'],
+    [step({ type: 'drop', from: ['a'], to: ['b'], probability: 2 }), 'steps[0].fault.probability is 2, but must be a number from 0 to 1'],
+    [step({ type: 'api-error', requests: {}, code: 418 }), 'steps[0].fault.code is 418, but must be one of 409, 410, 429, 500, 503, 504'],
     [
       step({ type: 'api-latency', requests: { verb: 'look' }, delayMs: 1 }),
-      'steps[0].fault.requests.verb has "look", it must be of get, list, watch, create, update, patch, delete, deletecollection, connect, read, write, *',
+      'steps[0].fault.requests.verb contains "look"; valid values: get, list, watch, create, update, patch, delete, deletecollection, connect, read, write, *',
     ],
-    [step(kill, { when: { count: 2 } }), 'steps[0].when names neither requests nor actors'],
+    [step(kill, { when: { count: 2 } }), 'steps[0].when must set "requests" or "actors"'],
     [
       {
         name: 'p',
@@ -97,11 +100,11 @@ t.test('what is wrong is refused with its place', async (t) => {
           { name: 'x', fault: kill },
         ],
       },
-      'steps[1].name is "x", which another of the steps has',
+      'steps[1].name is "x", but steps must have unique names',
     ],
     [
       { name: 'p', duration: '1s', probes: [{ name: 'a', check: { type: 'http', url: 'ftp://x' } }] },
-      'probes[0].check.url is "ftp://x", it must begin with http:// or https://',
+      'probes[0].check.url is "ftp://x", but must begin with http:// or https://',
     ],
   ]
   for (const [plan, words] of cases)
@@ -115,27 +118,30 @@ t.test('what is wrong is refused with its place', async (t) => {
   )
   t.equal(
     refusal(() => parsePlanText('')),
-    'Cannot read the plan: there is none in the file',
+    'Cannot read the plan: the file is empty',
   )
 })
 
 t.test('a plan is held against its stage before anything begins', async (t) => {
   const here = (plan: unknown, stage: 'threads' | 'sim' = 'sim') => refusal(() => checkPlan(parsePlan(plan), stage, actors))
   const names = actors.map(({ name }) => name).join(', ')
-  t.equal(here(step({ type: 'kill', actors: ['etcd-*'] })), `steps[0].fault.actors has "etcd-*", which means no actor; there are ${names}`)
+  t.equal(
+    here(step({ type: 'kill', actors: ['etcd-*'] })),
+    `steps[0].fault.actors contains "etcd-*", which matches no actor; available actors: ${names}`,
+  )
   t.equal(
     here(step({ type: 'api-latency', requests: { actor: 'job-controler' }, delayMs: 1 })),
-    `steps[0].fault.requests.actor has "job-controler", which means no actor; there are ${names}, cluster`,
+    `steps[0].fault.requests.actor contains "job-controler", which matches no actor; available actors: ${names}, cluster`,
   )
   t.equal(
     here(step({ type: 'disk-full', actors: ['scheduler'] })),
-    'steps[0].fault.actors means "scheduler", which has no disk: only store replicas do',
+    'steps[0].fault.actors matches "scheduler", but disk faults apply only to store replicas',
   )
-  t.equal(here(step({ type: 'kill', actors: ['store-*'], pick: 4 })), 'steps[0].fault.pick is 4, but only 3 actors are meant')
-  t.equal(here({ ...step({ type: 'kill', actors: ['store-1'] }), stage: 'threads' }), 'stage is "threads", but this is "sim"')
+  t.equal(here(step({ type: 'kill', actors: ['store-*'], pick: 4 })), 'steps[0].fault.pick is 4, but only 3 actors match')
+  t.equal(here({ ...step({ type: 'kill', actors: ['store-1'] }), stage: 'threads' }), 'stage is "threads", but the execution mode is "sim"')
   t.equal(
     here({ ...step({ type: 'kill', actors: ['store-1'] }), probes: [{ name: 'x', check: { type: 'command', command: ['true'] } }] }),
-    'probes[0].check.type is "command", which the simulator cannot do: it has neither programs nor sockets',
+    'probes[0].check.type is "command", which the simulator does not support: it cannot run programs or open sockets',
   )
   const judge = (fault: unknown) => checkPlan(parsePlan(step(fault)), 'threads', actors).within
   t.equal(judge({ type: 'disk-lost-fsync', actors: ['store-1'] }), 'safe', 'a minority')
@@ -228,10 +234,10 @@ spec:
   t.match(plan.steps[2]?.fault, { offsetMs: -600_000 })
   const mesh = (kind: string, spec: string) =>
     refusal(() => parsePlanText(`{apiVersion: chaos-mesh.org/v1alpha1, kind: ${kind}, spec: ${spec}}`))
-  t.equal(mesh('KernelChaos', '{}'), 'kind is "KernelChaos": there is no fault for it')
+  t.equal(mesh('KernelChaos', '{}'), 'kind is "KernelChaos", which is not supported')
   t.equal(
     mesh('PodChaos', '{action: pod-kill, mode: all, selector: {}}'),
-    'documents[0].spec.selector names no actors: use pods, or the labels troupe.dev/actor and troupe.dev/role',
+    'documents[0].spec.selector selects no actors: use pods, or the labels troupe.dev/actor and troupe.dev/role',
   )
 })
 
@@ -252,16 +258,21 @@ function referencePage(): string {
   const lines = [
     '# Faults',
     '',
-    'Every kind of fault, in one vocabulary for live threads and the simulator. Within: safe, the cluster bears it and loses nothing that it',
-    "acknowledged; minority, that holds while fewer than half of the store's replicas have it; unsafe, outside what the system promises.",
-    'A fault that lasts is in force until it is healed; the others happen once. Durations are milliseconds, or text such as `1.5s`.',
+    'These are the fault types for [chaos plans](../guides/chaos.md). `troupe chaos list-faults` prints the same list.',
+    'Each entry gives the execution modes that support it (`threads` is a live cluster, `sim` the simulator) and its safety class:',
+    '',
+    '- `safe`: the cluster must recover without losing an acknowledged write.',
+    '- `minority`: safe if fewer than half of the store replicas are affected.',
+    '- `unsafe`: outside the fault model, so failures and data loss are possible.',
+    '',
+    'A duration is a number of milliseconds or a string such as `1.5s`.',
   ]
   let layer = ''
   for (const type of faultTypes) {
     const kind = catalogue[type]
     if (kind.layer !== layer) {
       layer = kind.layer
-      lines.push('', `## ${layer}`)
+      lines.push('', `## Layer: ${layer}`)
     }
     lines.push(
       '',
@@ -269,10 +280,10 @@ function referencePage(): string {
       '',
       kind.about,
       '',
-      `${kind.stages.join(', ')} · ${kind.within} · ${kind.lasts ? 'lasts' : 'happens once'}`,
+      `Modes: ${kind.stages.join(', ')}. Safety: ${kind.within}. ${kind.lasts ? 'Active until healed' : 'One-time fault'}.`,
       '',
     )
-    lines.push('| parameter | type | default | means |', '| --- | --- | --- | --- |')
+    lines.push('| Parameter | Type | Default | Description |', '| --- | --- | --- | --- |')
     for (const [name, { type, about, required, default: value, min, max, choices }] of Object.entries(kind.parameters)) {
       const bounds = choices
         ? ` (${choices.join(', ')})`

@@ -78,7 +78,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     })
     t.match(await kubectl('apply -f -', manifest('nobody', 'pod-kill', 'etcd')), { code: 0 })
     await become(api, `${base}/podchaos/nobody`, '-Selected', '-AllInjected')
-    t.match((await kubectl('describe podchaos nobody')).stdout, /"etcd", which means no actor; there are store-1,/)
+    t.match((await kubectl('describe podchaos nobody')).stdout, /"etcd", which matches no actor; available actors: store-1,/)
     t.match(await kubectl('delete podchaos nobody --timeout=30s'), { code: 0 })
   })
 

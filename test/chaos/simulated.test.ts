@@ -420,14 +420,17 @@ t.test('a violated probe ends the plan; an idle step proves nothing; a lost writ
     steps: [{ name: 'kill', at: '1s', fault: { type: 'kill', actors: 'scheduler' } }],
     probes: [{ name: 'up', phases: ['during'], every: '5ms', abort: true, check: { type: 'actor', actors: 'scheduler' } }],
   })
-  t.match(violated.result.verdict, { outcome: 'failed', reasons: ['probe "up" did not hold: scheduler not running'] })
+  t.match(violated.result.verdict, { outcome: 'failed', reasons: ['probe "up" failed: scheduler not running'] })
   t.ok(violated.result.lengthMs < 3_000)
   const idle = await outcome({
     steps: [{ name: 'never', when: { requests: { name: 'nobody' } }, fault: { type: 'kill', actors: 'scheduler' } }],
   })
-  t.match(idle.result.verdict, { outcome: 'inconclusive', reasons: ['step "never" never acted'] })
+  t.match(idle.result.verdict, { outcome: 'inconclusive', reasons: ['step "never" never took effect'] })
   const unsteady = await outcome({ probes: [{ name: 'moon', timeout: '1s', check: { type: 'object', path: '/api/v1/namespaces/moon' } }] })
-  t.match(unsteady.result.verdict, { outcome: 'aborted', reasons: ['the cluster was not steady before', /does not hold before/] })
+  t.match(unsteady.result.verdict, {
+    outcome: 'aborted',
+    reasons: ['the cluster was not healthy before the plan started', /failed before the plan/],
+  })
 })
 
 t.test('random plans lose nothing', async (t) => {

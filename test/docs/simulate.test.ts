@@ -15,7 +15,7 @@ t.test('the stale cache is found, and its replay line plays the same run', { tim
   const { status, stdout, stderr } = sim('--scenario-file', 'docs/guides/simulate.stale.mjs', '--strategy', 'directed', '--until-fail')
   t.equal(status, 1, stdout + stderr)
   t.match(stdout, /copier starts again .* and sees the state before that/)
-  t.match(stdout, /SameEndState: ConfigMap default\/shop-\*: 2 at the end, and 1 without faults/)
+  t.match(stdout, /SameEndState: ConfigMap default\/shop-\*: found 2 at the end, but 1 in the run without faults/)
   const line = /^replay: troupe sim (.*)$/m.exec(stdout)?.[1] ?? ''
   t.match(line, /--strategy directed:\d+/)
   const again = sim(...line.split(' '))
@@ -55,8 +55,12 @@ t.test('what is no scenario is refused before anything starts', async (t) => {
     [['--target', 'apiserver'], 2, /Cannot use --target/],
     [['--plan', join(directory, 'none.yaml')], 8, /Cannot read the plan/],
     [['--plan', ofScheduler], 2, /Cannot play "crashes" with a plan/],
-    [['--scenario', 'store', '--plan', ofScheduler], 2, /has "scheduler", which means no actor; there are store-1, store-2, store-3/],
-    [['--scenario', 'store', '--seeds', '2', '--plan', ofScheduler], 2, /has "scheduler", which means no actor/],
+    [
+      ['--scenario', 'store', '--plan', ofScheduler],
+      2,
+      /contains "scheduler", which matches no actor; available actors: store-1, store-2, store-3/,
+    ],
+    [['--scenario', 'store', '--seeds', '2', '--plan', ofScheduler], 2, /contains "scheduler", which matches no actor/],
     [['--seeds', '0'], 2, /Cannot use --seeds: it must be at least 1/],
   ] as const) {
     const { status, stdout, stderr } = sim(...args)

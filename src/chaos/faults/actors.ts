@@ -30,26 +30,29 @@ const kind = (about: string, more: Partial<FaultKind> = {}): FaultKind => ({
 })
 
 export const actorFaults: Readonly<Record<ActorFault['type'], FaultKind>> = {
-  kill: kind('Ended at once, as by a crash; its supervisor starts it again.'),
-  'restart-storm': kind('Killed again as soon as it runs again, many times over.', {
+  kill: kind('Terminates the actor immediately, like a crash. Its supervisor restarts it.'),
+  'restart-storm': kind('Kills the actor repeatedly, as soon as it has restarted.', {
     parameters: {
       ...target,
-      kills: { type: 'integer', about: 'how often', default: 5, min: 2, max: 20 },
-      everyMs: { type: 'duration', about: 'at most one kill in so long', default: 200, min: 1 },
+      kills: { type: 'integer', about: 'Number of kills', default: 5, min: 2, max: 20 },
+      everyMs: { type: 'duration', about: 'Minimum interval between kills', default: 200, min: 1 },
     },
   }),
-  hang: kind('Its event loop stands still; the watchdog ends it. In the simulator it is silent until then.', {
+  hang: kind("Blocks the actor's event loop until the watchdog terminates it. In the simulator the actor stops responding.", {
     parameters: {
       ...target,
-      forMs: { type: 'duration', about: 'how long, when it is to come back by itself; default: for ever', min: 1 },
+      forMs: { type: 'duration', about: 'Time after which the actor recovers by itself (default: never)', min: 1 },
     },
   }),
-  pause: kind('It handles no message and its timers do not fire, until it is healed.', { lasts: true }),
-  slow: kind('Every message takes longer.', {
+  pause: kind("Suspends the actor's message handling and timers.", { lasts: true }),
+  slow: kind('Slows the handling of every message.', {
     lasts: true,
-    parameters: { ...target, perMessageMs: { type: 'duration', about: 'added to each message', required: true, min: 1, max: 60_000 } },
+    parameters: {
+      ...target,
+      perMessageMs: { type: 'duration', about: 'Delay added to each message', required: true, min: 1, max: 60_000 },
+    },
   }),
-  'out-of-memory': kind('It takes memory until its heap limit ends it. The simulator ends it as such.'),
+  'out-of-memory': kind('Allocates memory until the actor reaches its heap limit. The simulator terminates it with the same exit reason.'),
 }
 
 /** The kernel's own orders; a kill and a storm are the stage's. */

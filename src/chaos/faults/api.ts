@@ -28,16 +28,17 @@ export type ApiFault = OnRequests &
 const target = {
   requests: {
     type: 'requests',
-    about: 'which requests: actor, user, userAgent, verb, resource, subresource, namespace, name',
+    about: 'Request selector: actor, user, userAgent, verb, resource, subresource, namespace, name',
     required: true,
   },
-  probability: { ...probabilityParameter, about: 'of each request' },
-  skip: { type: 'integer', about: 'so many of those meant go by first', default: 0, min: 0 },
-  times: { type: 'integer', about: 'at most so many are hit', min: 1 },
+  probability: { ...probabilityParameter, about: 'Probability that a matching request is affected' },
+  skip: { type: 'integer', about: 'Number of matching requests to let through first', default: 0, min: 0 },
+  times: { type: 'integer', about: 'Maximum number of requests to affect', min: 1 },
 } as const satisfies Record<string, Parameter>
 const scope: Parameter = {
   type: 'choice',
-  about: 'allowed: only what the API lets be old (watches, reads with a resourceVersion); all: every read, which is outside its promise',
+  about:
+    'allowed: only reads that the API permits to be stale (watches, reads with a resourceVersion); all: every read, which makes the fault unsafe',
   choices: ['allowed', 'all'],
   default: 'allowed',
 }
@@ -54,44 +55,49 @@ const kind = (about: string, parameters: FaultKind['parameters'] = {}, within: W
 export const errorCodes = [409, 410, 429, 500, 503, 504] as const
 
 export const apiFaults: Readonly<Record<ApiFault['type'], FaultKind>> = {
-  'api-error': kind('Requests are refused, and not carried out.', {
-    code: { type: 'choice', about: 'HTTP status', choices: errorCodes.map(String), required: true },
-    message: { type: 'text', about: "default: Kubernetes' own words" },
-    retryAfterSeconds: { type: 'integer', about: 'of 429, 503 and 504', min: 0, max: 3_600 },
+  'api-error': kind('Rejects requests without executing them.', {
+    code: { type: 'choice', about: 'HTTP status code', choices: errorCodes.map(String), required: true },
+    message: { type: 'text', about: 'Error message (default: the standard Kubernetes message)' },
+    retryAfterSeconds: { type: 'integer', about: 'Retry-After value for 429, 503 and 504', min: 0, max: 3_600 },
   }),
-  'api-latency': kind('Requests wait before they are carried out.', {
-    delayMs: { type: 'duration', about: 'how long', required: true, min: 0, max: 60_000 },
-    jitterMs: { type: 'duration', about: 'up to so much more, by chance', default: 0, min: 0, max: 60_000 },
+  'api-latency': kind('Delays requests before executing them.', {
+    delayMs: { type: 'duration', about: 'Delay added to each request', required: true, min: 0, max: 60_000 },
+    jitterMs: { type: 'duration', about: 'Maximum random extra delay', default: 0, min: 0, max: 60_000 },
   }),
-  'api-response-lost': kind('Requests are carried out, and the connection breaks before the answer.'),
+  'api-response-lost': kind('Executes requests, then breaks the connection before the response is sent.'),
   'api-applied-twice': kind(
-    'Requests are carried out twice, as by a proxy that tries again.',
-    { answer: { type: 'choice', about: 'which answer the client gets', choices: ['first', 'second'], default: 'second' } },
+    'Executes requests twice, like a proxy that retries.',
+    { answer: { type: 'choice', about: 'Which response the client receives', choices: ['first', 'second'], default: 'second' } },
     'unsafe',
   ),
-  'api-watch-cut': kind('Watches that are open break; later ones too when it is said after how much.', {
-    afterEvents: { type: 'integer', about: 'a later watch breaks after so many events', min: 1 },
-    afterMs: { type: 'duration', about: 'a later watch breaks after so long', min: 1 },
+  'api-watch-cut': kind('Breaks open watches. With afterEvents or afterMs, also breaks watches opened later.', {
+    afterEvents: { type: 'integer', about: 'Break each new watch after this many events', min: 1 },
+    afterMs: { type: 'duration', about: 'Break each new watch after this time', min: 1 },
   }),
-  'api-bookmark-withheld': kind('Watches tell no bookmarks.'),
-  'view-frozen': kind('The client sees the state at one revision and nothing newer.', {
-    revision: { type: 'integer', about: 'default: the one when it begins', min: 1 },
+  'api-bookmark-withheld': kind('Drops bookmark events from watches.'),
+  'view-frozen': kind("Freezes the client's view of the cluster at one revision.", {
+    revision: { type: 'integer', about: 'Revision to freeze at (default: the revision at injection)', min: 1 },
     scope,
   }),
-  'view-lagging': kind('The client sees everything late.', {
-    lagMs: { type: 'duration', about: 'how late', required: true, min: 1, max: 600_000 },
+  'view-lagging': kind("Delays the client's view of the cluster.", {
+    lagMs: { type: 'duration', about: 'How far the view lags', required: true, min: 1, max: 600_000 },
     scope,
   }),
   'view-hidden': kind(
-    'Events are left out of watches.',
+    'Drops events from watches.',
     {
-      events: { type: 'choices', about: 'types', choices: ['ADDED', 'MODIFIED', 'DELETED'], default: ['ADDED', 'MODIFIED', 'DELETED'] },
+      events: {
+        type: 'choices',
+        about: 'Event types to drop',
+        choices: ['ADDED', 'MODIFIED', 'DELETED'],
+        default: ['ADDED', 'MODIFIED', 'DELETED'],
+      },
     },
     'unsafe',
   ),
   'view-past': kind(
-    'Watches end with 410 Gone, and lists show the past.',
-    { revisions: { type: 'integer', about: 'so many revisions ago', default: 20, min: 1 } },
+    'Ends watches with 410 Gone and serves lists from an older revision.',
+    { revisions: { type: 'integer', about: 'Number of revisions to go back', default: 20, min: 1 } },
     'unsafe',
   ),
 }

@@ -25,16 +25,16 @@ const kind = (about: string, parameters: FaultKind['parameters'], lasts = true):
 })
 
 export const clockFaults: Readonly<Record<ClockFault['type'], FaultKind>> = {
-  'clock-skew': kind('Its wall clock is off; durations are right.', {
-    offsetMs: { type: 'duration', about: 'ahead, or behind when negative', required: true, min: -yearMs, max: yearMs },
+  'clock-skew': kind("Offsets the actor's wall clock. Measured durations are unaffected.", {
+    offsetMs: { type: 'duration', about: 'Offset; a negative value sets the clock back', required: true, min: -yearMs, max: yearMs },
   }),
   'clock-jump': kind(
-    "Both its clocks leap ahead at once, as after a machine's sleep.",
-    { byMs: { type: 'duration', about: 'how far', required: true, min: 1, max: yearMs } },
+    "Moves the actor's wall and monotonic clocks forward, as when a machine resumes from sleep.",
+    { byMs: { type: 'duration', about: 'Size of the jump', required: true, min: 1, max: yearMs } },
     false,
   ),
-  'clock-drift': kind('Its clocks and timers run too fast or too slow.', {
-    rate: { type: 'number', about: 'times as fast: 1.05 gains three seconds a minute', required: true, min: 0.01, max: 100 },
+  'clock-drift': kind("Runs the actor's clocks and timers too fast or too slow.", {
+    rate: { type: 'number', about: 'Speed factor: 1.05 gains three seconds per minute', required: true, min: 0.01, max: 100 },
   }),
 }
 

@@ -30,8 +30,8 @@ export type DiskFault = OnReplicas &
       }
   )
 
-const target = { actors: { ...actorsParameter, about: 'store replicas, by name or role' }, pick: pickParameter }
-const some = { probability: { ...probabilityParameter, about: 'of each append', default: 1 } }
+const target = { actors: { ...actorsParameter, about: 'Store replicas, by name or role' }, pick: pickParameter }
+const some = { probability: { ...probabilityParameter, about: 'Probability that an append is affected', default: 1 } }
 const kind = (about: string, within: Within, parameters: FaultKind['parameters'] = {}): FaultKind => ({
   layer: 'disk',
   about,
@@ -42,19 +42,23 @@ const kind = (about: string, within: Within, parameters: FaultKind['parameters']
 })
 
 export const diskFaults: Readonly<Record<DiskFault['type'], FaultKind>> = {
-  'disk-lost-fsync': kind('What is synced is gone when the replica dies.', 'minority'),
-  'disk-torn-write': kind('An append writes a part of its bytes and fails; the replica crashes and cuts the torn tail.', 'safe', some),
+  'disk-lost-fsync': kind('Makes fsync ineffective, so synced data is lost when the replica crashes.', 'minority'),
+  'disk-torn-write': kind(
+    'Fails an append after a partial write. The replica crashes and truncates the torn record on restart.',
+    'safe',
+    some,
+  ),
   'disk-bit-flip': kind(
-    'An append writes one bit wrong; the replica finds it at its next start, puts its files aside and joins as a new member.',
+    'Flips one bit in an append. On its next start the replica detects this, moves its files aside and rejoins as a new member.',
     'unsafe',
     some,
   ),
-  'disk-misdirected-write': kind('An append goes to the end of another file.', 'unsafe', some),
-  'disk-full': kind('Appends are refused; the replica crashes and cannot write until it is healed.', 'safe'),
-  'disk-slow': kind('Calls take longer.', 'safe', {
-    delayMs: { type: 'duration', about: 'added to each call', required: true, min: 0, max: 60_000 },
-    jitterMs: { type: 'duration', about: 'up to so much more, by chance', default: 0, min: 0, max: 60_000 },
-    calls: { type: 'choices', about: 'which calls', choices: ['read', 'write', 'sync'], default: ['read', 'write', 'sync'] },
+  'disk-misdirected-write': kind('Sends an append to the wrong file.', 'unsafe', some),
+  'disk-full': kind('Fails appends. The replica crashes and cannot write until the fault is healed.', 'safe'),
+  'disk-slow': kind('Delays disk operations.', 'safe', {
+    delayMs: { type: 'duration', about: 'Delay added to each operation', required: true, min: 0, max: 60_000 },
+    jitterMs: { type: 'duration', about: 'Maximum random extra delay', default: 0, min: 0, max: 60_000 },
+    calls: { type: 'choices', about: 'Operations to delay', choices: ['read', 'write', 'sync'], default: ['read', 'write', 'sync'] },
   }),
 }
 

@@ -24,8 +24,8 @@ export type MessageFault =
     }
 
 const way = {
-  from: { ...actorsParameter, about: 'who sends: names or roles' },
-  to: { ...actorsParameter, about: 'who is sent to: names or roles' },
+  from: { ...actorsParameter, about: 'Senders, by name or role' },
+  to: { ...actorsParameter, about: 'Receivers, by name or role' },
 }
 const ms = (about: string, more: Partial<Parameter> = {}): Parameter => ({ type: 'duration', about, ...more })
 const kind = (about: string, parameters: FaultKind['parameters']): FaultKind => ({
@@ -38,24 +38,24 @@ const kind = (about: string, parameters: FaultKind['parameters']): FaultKind => 
 })
 
 export const messageFaults: Readonly<Record<MessageFault['type'], FaultKind>> = {
-  delay: kind('Messages are late, in their order.', {
+  delay: kind('Delays messages without reordering them.', {
     ...way,
-    delayMs: ms('added to each', { required: true, min: 0, max: 60_000 }),
-    jitterMs: ms('up to so much more, by chance', { default: 0, min: 0, max: 60_000 }),
+    delayMs: ms('Delay added to each message', { required: true, min: 0, max: 60_000 }),
+    jitterMs: ms('Maximum random extra delay', { default: 0, min: 0, max: 60_000 }),
     probability: probabilityParameter,
   }),
-  reorder: kind('Casts are late by chance and overtake each other.', {
+  reorder: kind('Reorders one-way messages (casts) by delaying them randomly.', {
     ...way,
-    windowMs: ms('late by up to so much', { default: 50, min: 1, max: 60_000 }),
+    windowMs: ms('Maximum delay', { default: 50, min: 1, max: 60_000 }),
     probability: { ...probabilityParameter, default: 0.5 },
   }),
-  drop: kind('Casts are lost.', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
-  duplicate: kind('Casts come twice.', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
-  clog: kind('All messages stand still; they arrive, in order, when it is healed.', way),
-  partition: kind('Two groups cannot reach each other: casts are lost, calls and streams stand still until it is healed.', {
-    a: { ...actorsParameter, about: 'one side: names or roles' },
-    b: { ...actorsParameter, about: 'the other side' },
-    direction: { type: 'choice', about: 'both, or one way', choices: ['both', 'a-to-b', 'b-to-a'], default: 'both' },
+  drop: kind('Drops one-way messages (casts).', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
+  duplicate: kind('Delivers one-way messages (casts) twice.', { ...way, probability: { ...probabilityParameter, default: 0.5 } }),
+  clog: kind('Holds all messages and delivers them in order when the fault is healed.', way),
+  partition: kind('Separates two groups of actors. One-way messages are dropped; calls and streams block until the fault is healed.', {
+    a: { ...actorsParameter, about: 'First group, by name or role' },
+    b: { ...actorsParameter, about: 'Second group, by name or role' },
+    direction: { type: 'choice', about: 'Direction to block', choices: ['both', 'a-to-b', 'b-to-a'], default: 'both' },
   }),
 }
 

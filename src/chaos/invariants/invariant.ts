@@ -96,7 +96,7 @@ export class Overdue {
       const waitedMs = world.timeMs - Math.max(entry.sinceMs, world.calmSinceMs)
       if (entry.told || waitedMs <= this.#boundMs) continue
       entry.told = true
-      found.push({ ...entry.finding, message: `${entry.finding.message}, for ${waitedMs} ms without a fault` })
+      found.push({ ...entry.finding, message: `${entry.finding.message} (for ${waitedMs} ms with no active fault)` })
     }
     return found
   }

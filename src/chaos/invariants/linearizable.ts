@@ -109,8 +109,8 @@ export function describeCounterexample<State, Input, Output>(
     `not linearizable as ${model.name}${partition === '' ? '' : `, part "${partition}"`}`,
     `after ${prefix.length} operations${prefix.length > shown.length ? `, of which the last ${shown.length} are` : ''}:`,
     ...shown.map((operation) => `  ${line(operation)}`),
-    `${state}; now one of these must come, and none can:`,
-    ...unplaced.map(({ operation, expected }) => `  ${line(operation)}, but could only answer ${answer(expected)}`),
+    `${state}; one of these operations must come next, but none is valid:`,
+    ...unplaced.map(({ operation, expected }) => `  ${line(operation)}, but the model returns ${answer(expected)}`),
   ].join('\n')
 }
 

@@ -42,22 +42,22 @@ export type ObjectChange = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' } &
 export const objectWatchGuarantees = [
   {
     name: 'WatchResourceVersionRises',
-    description: 'On one watch each event has a higher resourceVersion than the one before.',
+    description: 'Within a watch, resourceVersion increases with every event.',
     source: 'Kubernetes API concepts, resource versions',
   },
   {
     name: 'WatchNoChangeOfTheAbsent',
-    description: 'On one watch no event of an object comes after its DELETED without an ADDED, and no ADDED of what is there.',
+    description: "Within a watch, only ADDED can follow an object's DELETED event, and ADDED is never sent for an existing object.",
     source: 'Kubernetes API concepts, efficient detection of changes',
   },
   {
     name: 'WatchNoTravelBack',
-    description: 'A client of one watch never sees an older state of an object after a newer one, nor a uid that was replaced.',
+    description: 'A watch never delivers an older state of an object after a newer one, or a uid that has been replaced.',
     source: 'kubernetes/kubernetes#59848; Sieve (OSDI 2022), stale states',
   },
   {
     name: 'WatchContinuesList',
-    description: 'A watch gives every change since the resourceVersion of its list, up to the last that it speaks of.',
+    description: 'A watch delivers every change between the resourceVersion of its list and the last resourceVersion it reports.',
     source: 'Kubernetes API concepts, efficient detection of changes',
   },
 ] as const
@@ -109,7 +109,7 @@ function follow({ request, batches }: ObjectWatch, report: Report): void {
       if (event.type === 'ADDED' ? before !== undefined : before === undefined)
         report(
           'WatchNoChangeOfTheAbsent',
-          `${event.type} of ${id}, which is ${before ? 'there already' : 'not there'}`,
+          `${event.type} of ${id}, which is ${before ? 'already present' : 'not present'}`,
           event.resourceVersion,
           instant,
         )
@@ -118,7 +118,7 @@ function follow({ request, batches }: ObjectWatch, report: Report): void {
       else if (event.type === 'MODIFIED' && before !== undefined && before.uid !== event.uid)
         report(
           'WatchNoTravelBack',
-          `${id} changes its uid from ${before.uid} to ${event.uid} without a DELETED`,
+          `uid of ${id} changed from ${before.uid} to ${event.uid} without a DELETED event`,
           event.resourceVersion,
           instant,
         )
@@ -144,7 +144,7 @@ function checkContinuity({ request, batches }: ObjectWatch, changes: readonly Ob
     const version = Number(change.resourceVersion)
     if (version <= Number(list.resourceVersion) || version > last || (namespace !== undefined && change.namespace !== namespace)) continue
     if (received.has(`${idOf(change)} ${change.resourceVersion}`)) continue
-    report('WatchContinuesList', `${change.type} of ${idOf(change)} at ${version} is left out`, change.resourceVersion, lastInstant)
+    report('WatchContinuesList', `${change.type} of ${idOf(change)} at ${version} is missing`, change.resourceVersion, lastInstant)
     return
   }
 }

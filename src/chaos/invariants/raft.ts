@@ -55,7 +55,7 @@ const paper = 'Raft paper, figure 3'
 
 /** All that the monitor judges. */
 export const raftInvariants = [
-  { name: 'ElectionSafety', description: 'At most one member leads in a term.', source: paper },
+  { name: 'ElectionSafety', description: 'Each term has at most one leader.', source: paper },
   {
     name: 'LeaderAppendOnly',
     description: 'A leader never replaces or removes an entry of its log.',
@@ -63,35 +63,36 @@ export const raftInvariants = [
   },
   {
     name: 'LogMatching',
-    description: 'Entries of the same index and term have the same content, and the same entry before them.',
+    description: 'Entries with the same index and term have the same content and the same preceding entry.',
     source: paper,
   },
-  { name: 'LeaderCompleteness', description: 'What is committed is in the log of every leader of a later term.', source: paper },
+  { name: 'LeaderCompleteness', description: 'A committed entry is in the log of every leader of a later term.', source: paper },
   {
     name: 'StateMachineSafety',
-    description: 'No two members commit, or apply, different entries at an index; with the same applied index their states are equal.',
+    description:
+      'No two members commit or apply different entries at the same index. Members with the same applied index have the same state.',
     source: `${paper}; etcd HashKV`,
   },
   {
     name: 'CommittedIsDurable',
-    description: 'What a leader commits is on the disks of a majority of its voters, in both halves of a joint configuration.',
+    description: 'A leader commits an entry only when a majority of voters have it on disk (both majorities in a joint configuration).',
     source: 'Raft paper, section 5.3; etcd/raft tla, CommittedIsDurableInv',
   },
-  { name: 'VoteOnce', description: 'A member gives at most one vote in a term.', source: 'Raft paper, section 5.2' },
-  { name: 'MonotoneTerm', description: "A member's term never falls, not even when it starts again.", source: 'Raft paper, figure 2' },
+  { name: 'VoteOnce', description: 'A member votes at most once per term.', source: 'Raft paper, section 5.2' },
+  { name: 'MonotoneTerm', description: "A member's term never decreases, even across restarts.", source: 'Raft paper, figure 2' },
   {
     name: 'MonotoneCommit',
-    description: "A member's commit and applied indexes never fall while it runs.",
+    description: "A member's commit and applied indexes never decrease while it runs.",
     source: 'Raft paper, figure 2',
   },
   {
     name: 'AppliedWithinCommit',
-    description: 'A member applies what is committed and commits what is in its log: snapshot <= applied <= commit <= last index.',
+    description: 'On every member, snapshot index <= applied index <= commit index <= last log index.',
     source: 'Raft paper, figure 2',
   },
   {
     name: 'MatchWithinLog',
-    description: 'A leader believes no member to match beyond its own log.',
+    description: "A leader's match index for a member never exceeds the leader's last log index.",
     source: 'Raft paper, figure 2; etcd/raft tla, MatchIndexLeqLastIndex',
   },
 ] as const satisfies readonly RaftInvariant[]
@@ -170,22 +171,27 @@ class Watcher implements RaftMonitor {
     const { term, commit, applied, lastIndex, snapshot, durable, match, role } = seen
     // A term that was not on disk yet is forgotten in a crash, and nobody was told of it.
     const floor = before && (before.incarnation === seen.incarnation ? before.term : (before.durable?.term ?? 0))
-    if (floor !== undefined && term < floor) this.#report('MonotoneTerm', seen, term, `term falls from ${floor} to ${term}`)
+    if (floor !== undefined && term < floor) this.#report('MonotoneTerm', seen, term, `term decreased from ${floor} to ${term}`)
     if (durable && before?.durable && durable.term < before.durable.term)
-      this.#report('MonotoneTerm', seen, `disk ${durable.term}`, `the term on disk falls from ${before.durable.term} to ${durable.term}`)
+      this.#report('MonotoneTerm', seen, `disk ${durable.term}`, `persisted term decreased from ${before.durable.term} to ${durable.term}`)
     if (before && before.incarnation === seen.incarnation) {
-      if (commit < before.commit) this.#report('MonotoneCommit', seen, commit, `commit falls from ${before.commit} to ${commit}`)
+      if (commit < before.commit) this.#report('MonotoneCommit', seen, commit, `commit index decreased from ${before.commit} to ${commit}`)
       if (applied < before.applied)
-        this.#report('MonotoneCommit', seen, `applied ${applied}`, `applied falls from ${before.applied} to ${applied}`)
+        this.#report('MonotoneCommit', seen, `applied ${applied}`, `applied index decreased from ${before.applied} to ${applied}`)
     }
-    if (applied > commit) this.#report('AppliedWithinCommit', seen, applied, `has applied ${applied}, and committed ${commit}`)
-    if (commit > lastIndex) this.#report('AppliedWithinCommit', seen, commit, `has committed ${commit}, and its log ends at ${lastIndex}`)
+    if (applied > commit) this.#report('AppliedWithinCommit', seen, applied, `applied index ${applied} exceeds commit index ${commit}`)
+    if (commit > lastIndex) this.#report('AppliedWithinCommit', seen, commit, `commit index ${commit} exceeds last log index ${lastIndex}`)
     if (snapshot && snapshot.index > applied)
-      this.#report('AppliedWithinCommit', seen, `snapshot ${snapshot.index}`, `has a snapshot at ${snapshot.index}, and applied ${applied}`)
+      this.#report(
+        'AppliedWithinCommit',
+        seen,
+        `snapshot ${snapshot.index}`,
+        `snapshot index ${snapshot.index} exceeds applied index ${applied}`,
+      )
     if (role !== 'leader') return
     for (const [id, index] of Object.entries(match ?? {}))
       if (index > lastIndex)
-        this.#report('MatchWithinLog', seen, `${id} ${index}`, `believes replica ${id} to match ${index}, and its log ends at ${lastIndex}`)
+        this.#report('MatchWithinLog', seen, `${id} ${index}`, `match index ${index} for replica ${id} exceeds last log index ${lastIndex}`)
   }
 
   #checkVote(seen: RaftObservation): void {
@@ -199,7 +205,7 @@ class Watcher implements RaftMonitor {
       const key = `${seen.id} ${life} ${term}`
       const known = this.#votes.get(key)
       if (known === undefined) this.#votes.set(key, vote)
-      else if (known !== vote) this.#report('VoteOnce', seen, term, `votes for replica ${known} and for replica ${vote} in term ${term}`)
+      else if (known !== vote) this.#report('VoteOnce', seen, term, `voted for both replica ${known} and replica ${vote} in term ${term}`)
     }
   }
 
@@ -208,14 +214,14 @@ class Watcher implements RaftMonitor {
     const known = this.#leaders.get(seen.term)
     if (known === undefined) this.#leaders.set(seen.term, seen.id)
     else if (known !== seen.id)
-      this.#report('ElectionSafety', seen, seen.term, `leads term ${seen.term}, which replica ${known} leads as well`)
+      this.#report('ElectionSafety', seen, seen.term, `is leader of term ${seen.term}, but so is replica ${known}`)
     const was = before?.seen
     if (was?.role !== 'leader' || was.term !== seen.term || was.incarnation !== seen.incarnation) return
     if (seen.lastIndex < was.lastIndex)
-      this.#report('LeaderAppendOnly', seen, seen.lastIndex, `its log ends at ${seen.lastIndex}, after it ended at ${was.lastIndex}`)
+      this.#report('LeaderAppendOnly', seen, seen.lastIndex, `last log index decreased from ${was.lastIndex} to ${seen.lastIndex}`)
     const replaced = seen.entries?.find((entry) => entry.index <= was.lastIndex && isOther(log.get(entry.index), entry))
     if (replaced)
-      this.#report('LeaderAppendOnly', seen, replaced.index, `replaces entry ${replaced.index} while it leads term ${seen.term}`)
+      this.#report('LeaderAppendOnly', seen, replaced.index, `replaced entry ${replaced.index} while leader of term ${seen.term}`)
   }
 
   /** Takes in the entries; a log that was cut or replaced is known anew from there. */
@@ -227,18 +233,13 @@ class Watcher implements RaftMonitor {
       if (!known) this.#entries.set(key, { hash: entry.hash, previousTerm, by: seen.id })
       else {
         if (known.hash !== entry.hash)
-          this.#report(
-            'LogMatching',
-            seen,
-            key,
-            `its entry ${entry.index} of term ${entry.term} is another one than at replica ${known.by}`,
-          )
+          this.#report('LogMatching', seen, key, `entry ${entry.index} of term ${entry.term} differs from the entry on replica ${known.by}`)
         else if (known.previousTerm !== undefined && previousTerm !== undefined && known.previousTerm !== previousTerm)
           this.#report(
             'LogMatching',
             seen,
             key,
-            `before its entry ${entry.index} of term ${entry.term} is one of term ${previousTerm}, at replica ${known.by} one of term ${known.previousTerm}`,
+            `entry ${entry.index} of term ${entry.term} follows term ${previousTerm}, but on replica ${known.by} it follows term ${known.previousTerm}`,
           )
         if (known.previousTerm === undefined && previousTerm !== undefined) this.#entries.set(key, { ...known, previousTerm })
       }
@@ -266,7 +267,7 @@ class Watcher implements RaftMonitor {
           'StateMachineSafety',
           seen,
           index,
-          `commits entry ${index} of term ${entry.term}, where replica ${known.by} committed one of term ${known.entry.term}${entry.term === known.entry.term ? ' with another content' : ''}`,
+          `committed entry ${index} of term ${entry.term}, but replica ${known.by} committed one of term ${known.entry.term}${entry.term === known.entry.term ? ' with different content' : ''}`,
         )
     }
   }
@@ -289,7 +290,7 @@ class Watcher implements RaftMonitor {
           'CommittedIsDurable',
           seen,
           entry.index,
-          `commits entry ${entry.index}, which ${count} of ${half.length} voters have on disk`,
+          `committed entry ${entry.index}, which only ${count} of ${half.length} voters have on disk`,
         )
     }
   }
@@ -299,12 +300,7 @@ class Watcher implements RaftMonitor {
     const known = this.#states.get(seen.applied)
     if (!known) this.#states.set(seen.applied, { hash: seen.stateHash, by: seen.id })
     else if (known.hash !== seen.stateHash)
-      this.#report(
-        'StateMachineSafety',
-        seen,
-        `state ${seen.applied}`,
-        `its state at ${seen.applied} is another one than that of replica ${known.by}`,
-      )
+      this.#report('StateMachineSafety', seen, `state ${seen.applied}`, `state at index ${seen.applied} differs from replica ${known.by}`)
   }
 
   /** A leader has all that was committed in earlier terms; each entry is judged once for each leader. */
@@ -319,7 +315,7 @@ class Watcher implements RaftMonitor {
           'LeaderCompleteness',
           seen,
           seen.term,
-          `leads term ${seen.term} without entry ${index}, which replica ${by} committed in term ${term}`,
+          `is leader of term ${seen.term} without entry ${index}, which replica ${by} committed in term ${term}`,
         )
     }
     this.#judged.set(leader, this.#commits.length)

@@ -21,18 +21,18 @@ import { checkWatches, type Timeline } from './watch-guarantees.js'
 export const storeInvariants = [
   {
     name: 'Linearizable',
-    description:
-      'There is one order of all transactions and reads, true to real time, in which the store gives every answer that was seen.',
+    description: 'Some total order of all transactions and reads respects real time and explains every response.',
     source: 'Herlihy and Wing, 1990; etcd API guarantees, KV APIs',
   },
   {
     name: 'AnswersAgreeWithWatches',
-    description: 'Such an order also makes the changes that watches saw, at the revisions at which they saw them.',
+    description: 'That order also produces the events that watches delivered, at the same revisions.',
     source: 'etcd robustness tests',
   },
   {
     name: 'ReadAtRevision',
-    description: 'A serializable read shows the key space as it was at one revision; a read at a revision, as it was at that one.',
+    description:
+      'A serializable read returns the key space at a single revision. A read at a given revision returns the key space at that revision.',
     source: 'etcd API guarantees, KV APIs; etcd robustness tests, validateSerializableOperations',
   },
 ] as const
@@ -110,7 +110,7 @@ function checkPastRead({ client, input, output, return: timeMs }: StoreOperation
     output.items.every((item, at) => isSame(item, expected.items[at])) &&
     (output.more ? output.items.length <= expected.items.length : output.items.length === expected.items.length)
   if (isRight) return []
-  const message = `a read at revision ${revision} gave ${JSON.stringify(output.items)}, but the keys were ${JSON.stringify(expected.items)}`
+  const message = `a read at revision ${revision} returned ${JSON.stringify(output.items)}, expected ${JSON.stringify(expected.items)}`
   const at = timeMs === undefined ? {} : { timeMs }
   return [{ invariant: 'ReadAtRevision', objects: [`client ${client}`], message, resourceVersion: String(revision), ...at }]
 }

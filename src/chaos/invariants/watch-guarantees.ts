@@ -47,14 +47,14 @@ const source = 'etcd API guarantees, Watch APIs'
 export const watchGuarantees: readonly WatchGuarantee[] = [
   {
     name: 'WatchFilter',
-    description: 'A watch sends events of the keys it asked for, and of no others.',
+    description: 'A watch delivers events only for the requested keys.',
     source,
     check: ({ request, batches }) =>
-      first(batches, ({ item }) => (isInRange(item.key, request) ? undefined : `an event of "${item.key}", which it did not ask for`)),
+      first(batches, ({ item }) => (isInRange(item.key, request) ? undefined : `event for "${item.key}" is outside the watched range`)),
   },
   {
     name: 'WatchOrdered',
-    description: 'Events come in the order of their revisions.',
+    description: 'Events are delivered in revision order.',
     source,
     check: ({ batches }) => {
       let last = 0
@@ -67,13 +67,13 @@ export const watchGuarantees: readonly WatchGuarantee[] = [
   },
   {
     name: 'WatchUnique',
-    description: 'No event comes twice.',
+    description: 'No event is delivered twice.',
     source,
     check: ({ batches }) => {
       const seen = new Set<string>()
       return first(batches, ({ item }) => {
         const id = `${item.modRevision} ${item.key}`
-        if (seen.has(id)) return `the event of "${item.key}" at revision ${item.modRevision} twice`
+        if (seen.has(id)) return `event for "${item.key}" at revision ${item.modRevision} was delivered twice`
         seen.add(id)
         return undefined
       })
@@ -81,14 +81,14 @@ export const watchGuarantees: readonly WatchGuarantee[] = [
   },
   {
     name: 'WatchAtomic',
-    description: 'The events of one revision come together, never split over two answers.',
+    description: 'All events of a revision are delivered in one response.',
     source,
     check: ({ batches }) => {
       let last = 0
       for (const { events, instant } of batches) {
         const [head] = events
         if (head && head.item.modRevision === last)
-          return { message: `revision ${last} is split over two answers`, revision: last, instant }
+          return { message: `revision ${last} is split across two responses`, revision: last, instant }
         last = events.at(-1)?.item.modRevision ?? last
       }
       return undefined
@@ -96,7 +96,7 @@ export const watchGuarantees: readonly WatchGuarantee[] = [
   },
   {
     name: 'WatchBookmarkable',
-    description: 'After an answer that says how far the watch is, no event comes from before, and no answer says less.',
+    description: 'After a progress notification, no earlier event or lower progress revision is delivered.',
     source,
     check: checkBookmarkable,
   },
@@ -108,19 +108,20 @@ export const watchGuarantees: readonly WatchGuarantee[] = [
   },
   {
     name: 'WatchIsCreate',
-    description: 'An event tells rightly whether its key was there before: version 1 and createRevision of its own if not.',
+    description:
+      "An event that creates a key has version 1 and its own revision as createRevision. Other events continue the key's history.",
     source,
     check: ({ batches }, timeline) => first(batches, (event) => wrongCreation(event, timeline)),
   },
   {
     name: 'WatchReliable',
-    description: 'No event is left out, and each is what was written.',
+    description: 'No event is missing, and every event matches the write that caused it.',
     source,
     check: checkReliable,
   },
   {
     name: 'WatchPrevKv',
-    description: 'The value before a change, where it was asked for, is the one that the key had.',
+    description: 'When requested, the previous value in an event is the value that the key had before the change.',
     source,
     check: ({ request, batches }, timeline) => first(batches, (event) => wrongPrevious(event, request, timeline)),
   },
@@ -185,12 +186,13 @@ function checkBookmarkable({ batches }: StoreWatch): Finding | undefined {
     const early = events.find(({ item }) => item.modRevision <= told)
     if (early)
       return {
-        message: `an event of revision ${early.item.modRevision} after progress to ${told}`,
+        message: `event at revision ${early.item.modRevision} after progress to ${told}`,
         revision: early.item.modRevision,
         instant,
       }
     const late = events.find(({ item }) => item.modRevision > revision)
-    if (late) return { message: `an event of revision ${late.item.modRevision} in an answer up to ${revision}`, revision, instant }
+    if (late)
+      return { message: `event at revision ${late.item.modRevision} in a response that ends at revision ${revision}`, revision, instant }
     if (revision < told) return { message: `progress to ${revision} after progress to ${told}`, revision, instant }
     told = revision
   }
@@ -204,11 +206,11 @@ function checkResumable({ request, batches }: StoreWatch, { timeline }: IndexedT
   if (startRevision === 0 || startRevision <= timeline.from || !batch || !event) return undefined
   const { instant } = batch
   const revision = event.item.modRevision
-  if (revision < startRevision) return { message: `asked for revision ${startRevision}, it starts with ${revision}`, revision, instant }
+  if (revision < startRevision) return { message: `requested revision ${startRevision}, but started at ${revision}`, revision, instant }
   const due = timeline.events.find(({ item }) => item.modRevision >= startRevision && isInRange(item.key, request))
   if (!due || due.item.modRevision >= revision) return undefined
   return {
-    message: `asked for revision ${startRevision}, it starts with ${revision}, but ${due.item.modRevision} was the first`,
+    message: `requested revision ${startRevision} and started at ${revision}, but the first event is at ${due.item.modRevision}`,
     revision,
     instant,
   }
@@ -218,12 +220,12 @@ function wrongCreation(event: RecordedEvent, timeline: IndexedTimeline): string 
   const { type, item } = event
   const before = timeline.previous(event)
   if (before === 'unknown') return undefined
-  if (type === 'delete') return before ? undefined : `"${item.key}" is deleted at ${item.modRevision}, and was not there`
+  if (type === 'delete') return before ? undefined : `"${item.key}" was deleted at ${item.modRevision}, but did not exist`
   const saysCreated = item.version === 1 && item.createRevision === item.modRevision
   if (!before && !saysCreated)
-    return `"${item.key}" was made at ${item.modRevision}, but has version ${item.version} made at ${item.createRevision}`
+    return `"${item.key}" was created at ${item.modRevision}, but has version ${item.version} and createRevision ${item.createRevision}`
   if (before && (item.version !== before.version + 1 || item.createRevision !== before.createRevision))
-    return `"${item.key}" has version ${item.version} made at ${item.createRevision}, after version ${before.version} made at ${before.createRevision}`
+    return `"${item.key}" has version ${item.version} and createRevision ${item.createRevision}, after version ${before.version} and createRevision ${before.createRevision}`
   return undefined
 }
 
@@ -238,9 +240,9 @@ function checkReliable({ request, batches }: StoreWatch, indexed: IndexedTimelin
     if (written) received.add(written)
     const { modRevision, key } = event.item
     if (modRevision <= timeline.from || modRevision > timeline.to) return undefined
-    if (!written) return `an event of "${key}" at revision ${modRevision}, where nothing was written to it`
+    if (!written) return `event for "${key}" at revision ${modRevision} has no corresponding write`
     const isSame = written.type === event.type && (event.type === 'delete' || written.item.value === event.item.value)
-    return isSame ? undefined : `an event of "${key}" at revision ${modRevision} that is not what was written`
+    return isSame ? undefined : `event for "${key}" at revision ${modRevision} differs from the write`
   })
   if (strange) return strange
   const start = firstRevisionOf(request.startRevision ?? 0, opening)
@@ -251,17 +253,17 @@ function checkReliable({ request, batches }: StoreWatch, indexed: IndexedTimelin
   if (!lost) return undefined
   const { key, modRevision } = lost.item
   const { instant } = batches.find(({ revision }) => revision >= modRevision) ?? last
-  return { message: `the event of "${key}" at revision ${modRevision} is left out`, revision: modRevision, instant }
+  return { message: `event for "${key}" at revision ${modRevision} is missing`, revision: modRevision, instant }
 }
 
 function wrongPrevious(event: RecordedEvent, request: StoreWatchRequest, timeline: IndexedTimeline): string | undefined {
   const { previous, item } = event
   const name = `"${item.key}" at revision ${item.modRevision}`
-  if (!request.previous) return previous ? `the value before ${name}, which was not asked for` : undefined
+  if (!request.previous) return previous ? `previous value of ${name} was sent but not requested` : undefined
   const before = timeline.previous(event)
   if (before === 'unknown') return undefined
-  if (!before) return previous ? `a value before ${name}, where there was none` : undefined
-  if (!previous) return `no value before ${name}, where there was one`
+  if (!before) return previous ? `previous value of ${name} was sent, but the key did not exist` : undefined
+  if (!previous) return `previous value of ${name} is missing`
   const isSame = previous.value === before.value && previous.modRevision === before.modRevision
-  return isSame ? undefined : `the value before ${name} is that of revision ${previous.modRevision}, not of ${before.modRevision}`
+  return isSame ? undefined : `previous value of ${name} is from revision ${previous.modRevision}, expected ${before.modRevision}`
 }

@@ -193,7 +193,7 @@ class Controller {
       onEvent: (event) => {
         run.progress.take(event)
         if (event.type === 'injected')
-          events.event(object, 'Normal', 'Applied', `${event.fault.type} on ${event.actors.join(', ') || 'nobody'}`)
+          events.event(object, 'Normal', 'Applied', `${event.fault.type} on ${event.actors.join(', ') || 'no actors'}`)
         if (event.type === 'injected' || event.type === 'healed' || event.type === 'phase') queue.add(key)
       },
     })
@@ -201,7 +201,7 @@ class Controller {
       .then(
         (result) => {
           run.result = result
-          if (!isPaused(object)) events.event(object, 'Normal', 'Recovered', 'Every fault is healed')
+          if (!isPaused(object)) events.event(object, 'Normal', 'Recovered', 'All faults are healed')
         },
         (error: unknown) => {
           run.problem = messageOf(error)

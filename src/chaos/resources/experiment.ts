@@ -131,7 +131,7 @@ export class Progress {
     const lasting = this.#plan.steps.some(({ fault }) => catalogue[fault.type].lasts)
     const all = this.#begun.size === this.#plan.steps.length && this.#missed === ''
     const over = result !== undefined || this.healed
-    const nobody = this.#missed === '' ? {} : { reason: 'NobodySelected', message: `${this.#missed}: nobody was meant when its time came` }
+    const nobody = this.#missed === '' ? {} : { reason: 'NobodySelected', message: `${this.#missed}: no actor matched at injection time` }
     return {
       conditions: [
         { type: 'Selected', status: this.#missed === '' ? 'True' : 'False', ...nobody },

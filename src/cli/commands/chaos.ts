@@ -62,7 +62,7 @@ export async function listFaults({ json = false }: { readonly json?: boolean }):
   const rows = faultTypes.map((type) => ({ type, ...catalogue[type] }))
   print(rows, json, (all) =>
     table(
-      ['FAULT', 'LAYER', 'STAGES', 'WITHIN', 'PARAMETERS', 'WHAT'],
+      ['FAULT', 'LAYER', 'MODES', 'SAFETY', 'PARAMETERS', 'DESCRIPTION'],
       all.map(({ type, layer, stages, within, about, parameters }) => [
         type,
         layer,
@@ -97,7 +97,7 @@ async function planOfModule(path: string): Promise<unknown> {
     throw new CodedError('InvalidPlan', `Cannot load the plan "${path}": ${messageOf(error)}`)
   }
   const plan = loaded.plan ?? loaded.default
-  if (plan === undefined) throw new CodedError('InvalidPlan', `Cannot use the plan "${path}": the module exports no plan`)
+  if (plan === undefined) throw new CodedError('InvalidPlan', `Invalid plan "${path}": the module must export \`plan\` or a default value`)
   return typeof plan === 'function' ? await plan() : plan
 }
 
@@ -122,7 +122,7 @@ async function onFreshCluster({ nodes }: ChaosOptions, plan: Plan): Promise<Chao
 }
 
 async function onRunningCluster({ name }: ChaosOptions, plan: Plan): Promise<ChaosResult> {
-  const registration = await registrationOf(name, '--ephemeral starts one for the plan')
+  const registration = await registrationOf(name, 'use --ephemeral to start a temporary cluster')
   let result: ChaosResult | undefined
   for await (const line of streamCommand<ChaosLine>(registration.socket, '/chaos', plan, interruption())) {
     if ('event' in line) tell(line.event)
@@ -133,7 +133,7 @@ async function onRunningCluster({ name }: ChaosOptions, plan: Plan): Promise<Cha
 }
 
 function lost(name: string): never {
-  throw new CodedError('NotRunning', `Cannot tell how the plan went: cluster "${name}" ended before it did`)
+  throw new CodedError('NotRunning', `Cluster "${name}" stopped before the plan finished`)
 }
 
 /** What the cluster's process says of a plan, a line each. */
@@ -162,15 +162,15 @@ function tell(event: ChaosEvent): void {
 function wordsOf(event: ChaosEvent): string | undefined {
   switch (event.type) {
     case 'injected':
-      return `${event.step}: ${describeFault(event.fault)} → ${event.actors.join(', ') || 'nobody'}`
+      return `${event.step}: ${describeFault(event.fault)} → ${event.actors.join(', ') || 'no actors'}`
     case 'healed':
-      return event.hits > 0 ? `${event.step}: over, acted ${event.hits} times` : `${event.step}: over, never acted`
+      return event.hits > 0 ? `${event.step}: finished, hits: ${event.hits}` : `${event.step}: finished without taking effect`
     case 'actor':
       return `${event.actor} ${event.event}${event.reason ? ` (${event.reason})` : ''}`
     case 'probe':
       return event.ok ? undefined : `probe ${event.probe}: ${event.found}`
     case 'begun':
-      return `plan ${event.plan}${event.within === 'unsafe' ? ', outside what the system promises' : ''}`
+      return `plan ${event.plan}${event.within === 'unsafe' ? ' (contains unsafe faults)' : ''}`
     case 'ended':
       return `${event.verdict.outcome}`
     case 'phase':
@@ -183,7 +183,7 @@ function summaryOf({ plan, verdict, workload, recoveries, lengthMs }: ChaosResul
   const times = recoveries.flatMap(({ ms }) => (ms === undefined ? [] : [ms]))
   return [
     `Plan        ${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`,
-    `Verdict     ${verdict.outcome}${verdict.within === 'unsafe' ? ' (outside what the system promises)' : ''}`,
+    `Verdict     ${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`,
     ...verdict.reasons.map((reason) => `            ${reason}`),
     ...(workload
       ? [
@@ -191,7 +191,7 @@ function summaryOf({ plan, verdict, workload, recoveries, lengthMs }: ChaosResul
           `Longest gap ${formatDuration(workload.longestGapMs)}`,
         ]
       : []),
-    ...(times.length > 0 ? [`Recoveries  ${recoveries.length}, the longest ${formatDuration(Math.max(...times))}`] : []),
+    ...(times.length > 0 ? [`Recoveries  ${recoveries.length}, longest ${formatDuration(Math.max(...times))}`] : []),
     ...(report ? [`Report      ${report}`] : []),
   ].join('\n')
 }

@@ -59,9 +59,9 @@ export const cases: Readonly<Record<string, Case>> = {
         (s) => s.pod('a', { resourceVersion: 7 }).pod('a', { resourceVersion: 7 }),
         /Pod default\/a: resourceVersion 7 after 7/,
       ],
-      'another uid': [(s) => s.pod('a', { uid: 'x' }).pod('a', { uid: 'y' }), /changes its uid from x to y/],
-      'a deletion taken back': [(s) => s.pod('a', going).pod('a'), /its deletion is taken back/],
-      'a time of birth that moves': [(s) => s.pod('a').pod('a', { creationTimestamp: 'later' }), /changes its creationTimestamp/],
+      'another uid': [(s) => s.pod('a', { uid: 'x' }).pod('a', { uid: 'y' }), /uid changed from x to y/],
+      'a deletion taken back': [(s) => s.pod('a', going).pod('a'), /deletionTimestamp was cleared/],
+      'a time of birth that moves': [(s) => s.pod('a').pod('a', { creationTimestamp: 'later' }), /creationTimestamp changed/],
     },
   },
   GenerationCountsSpec: {
@@ -74,17 +74,20 @@ export const cases: Readonly<Record<string, Case>> = {
     planted: {
       'a spec that is not counted': [
         (s) => [deployment(s, 1), deployment(s, 2, {}, { generation: 1 })],
-        /the spec changes, and generation stays 1/,
+        /the spec changed, but generation is still 1/,
       ],
-      'a count without a change': [(s) => [deployment(s, 1), deployment(s, 1, {}, { generation: 2 })], /generation rises from 1 to 2/],
-      'a fall': [(s) => [deployment(s, 1, {}, { generation: 5 }), deployment(s, 2, {}, { generation: 4 })], /generation falls from 5 to 4/],
+      'a count without a change': [(s) => [deployment(s, 1), deployment(s, 1, {}, { generation: 2 })], /generation increased from 1 to 2/],
+      'a fall': [
+        (s) => [deployment(s, 1, {}, { generation: 5 }), deployment(s, 2, {}, { generation: 4 })],
+        /generation decreased from 5 to 4/,
+      ],
       'a controller that sees the future': [
         (s) => deployment(s, 1, { observedGeneration: 2 }),
-        /observedGeneration 2 is beyond generation 1/,
+        /observedGeneration 2 exceeds generation 1/,
       ],
       'a controller that forgets': [
         (s) => [deployment(s, 1), deployment(s, 2, { observedGeneration: 2 }), deployment(s, 2, { observedGeneration: 1 })],
-        /observedGeneration falls from 2 to 1/,
+        /observedGeneration decreased from 2 to 1/,
       ],
     },
   },
@@ -95,8 +98,8 @@ export const cases: Readonly<Record<string, Case>> = {
         .pod('a', { finalizers: ['x'], ...going })
         .remove('Pod', 'a'),
     planted: {
-      'a vanishing': [(s) => s.pod('a', { finalizers: ['x'] }).remove('Pod', 'a'), /vanishes with the finalizers x/],
-      'one that comes late': [(s) => s.pod('a', going).pod('a', { ...going, finalizers: ['x'] }), /gets the finalizer x/],
+      'a vanishing': [(s) => s.pod('a', { finalizers: ['x'] }).remove('Pod', 'a'), /removed with finalizers x/],
+      'one that comes late': [(s) => s.pod('a', going).pod('a', { ...going, finalizers: ['x'] }), /finalizer x was added/],
     },
   },
   PodBoundOnce: {
@@ -181,11 +184,11 @@ export const cases: Readonly<Record<string, Case>> = {
     planted: {
       'a surge beyond': [
         (s) => [deployment(s, 3), set(s, 'old', 3), set(s, 'new', 2)],
-        /Deployment default\/owner, ReplicaSet default\/new: scaled up to 5 replicas in all, but at most 4 may be/,
+        /Deployment default\/owner, ReplicaSet default\/new: scaled up to 5 replicas in total; the maximum is 4/,
       ],
       'too little left': [
         (s) => [deployment(s, 3), set(s, 'old', 3, { availableReplicas: 3 }), set(s, 'new', 1), set(s, 'old', 1, { availableReplicas: 3 })],
-        /scaled down from 3 to 1 available replicas, but at least 2 must be/,
+        /scaled down from 3 to 1 available replicas; the minimum is 2/,
       ],
     },
   },
@@ -206,7 +209,7 @@ export const cases: Readonly<Record<string, Case>> = {
           for (const name of ['a', 'b']) s.pod(name, ownedBy('ReplicaSet', 'r'))
           s.pass(31_000)
         },
-        /ReplicaSet default\/r: 2 active pods for 1 replicas, for 31000 ms without a fault/,
+        /ReplicaSet default\/r: 2 active pods for 1 replicas \(for 31000 ms with no active fault\)/,
       ],
     },
   },
@@ -230,7 +233,7 @@ export const cases: Readonly<Record<string, Case>> = {
             .remove('Pod', 'db-0')
             .pod('db-0', { ...pod, uid: 'two' })
         },
-        /Pod default\/db-0: runs 2 times, as uids one and two/,
+        /Pod default\/db-0: 2 instances are running, with uids one and two/,
       ],
     },
   },
@@ -264,8 +267,8 @@ export const cases: Readonly<Record<string, Case>> = {
       s.put('batch/v1', 'Job', { namespace: 'default', name: 'indexed' }, { spec, status: { succeeded: 3, completedIndexes: '0,2-3' } })
     },
     planted: {
-      'one too many': [(s) => job(s, { succeeded: 3 }), /3 succeeded of 2 completions/],
-      'one lost': [(s) => [job(s, { succeeded: 2 }), job(s, { succeeded: 1 })], /1 succeeded, after 2 had/],
+      'one too many': [(s) => job(s, { succeeded: 3 }), /succeeded is 3, but completions is 2/],
+      'one lost': [(s) => [job(s, { succeeded: 2 }), job(s, { succeeded: 1 })], /succeeded decreased from 2 to 1/],
       'done too early': [(s) => job(s, { succeeded: 1, conditions: [{ type: 'Complete', status: 'True' }] }), /complete with 1 of 2/],
       'not done any more': [
         (s) => [job(s, { succeeded: 2, conditions: [{ type: 'Complete', status: 'True' }] }), job(s, { succeeded: 2 })],
@@ -277,7 +280,7 @@ export const cases: Readonly<Record<string, Case>> = {
       ],
       'an index from nowhere': [
         (s) => job(s, { succeeded: 1, completedIndexes: '7' }, { completions: 4, completionMode: 'Indexed' }),
-        /index 7 is completed, of 4/,
+        /completed index 7 is out of range for 4 completions/,
       ],
     },
   },
@@ -296,21 +299,21 @@ export const cases: Readonly<Record<string, Case>> = {
           s.pod('a', { uid: 'a', status: withIp('10.0.0.1') })
           slice(s, 'a').remove('Pod', 'a').pass(31_000)
         },
-        /EndpointSlice default\/web-1, Pod default\/a: a ready endpoint is a pod that is gone, for 31000 ms/,
+        /EndpointSlice default\/web-1, Pod default\/a: a ready endpoint refers to a deleted pod \(for 31000 ms/,
       ],
       'one that is not ready': [
         (s) => {
           s.pod('a', { uid: 'a' })
           slice(s, 'a').pass(31_000)
         },
-        /a ready endpoint is a pod that is not ready/,
+        /a ready endpoint refers to a pod that is not ready/,
       ],
       'another address': [
         (s) => {
           s.pod('a', { uid: 'a', status: withIp('10.0.0.2') })
           slice(s, 'a').pass(31_000)
         },
-        /a ready endpoint has address 10.0.0.1, its pod 10.0.0.2/,
+        /a ready endpoint has address 10.0.0.1, but its pod has 10.0.0.2/,
       ],
     },
   },
@@ -330,10 +333,10 @@ export const cases: Readonly<Record<string, Case>> = {
           s.pod('a', { ...web, status: ready })
           budget(s, 0).pod('a', { ...web, status: evicted })
         },
-        /PodDisruptionBudget default\/web, Pod default\/a: evicted without taking a disruption/,
+        /PodDisruptionBudget default\/web, Pod default\/a: evicted without decrementing/,
       ],
-      'more than allowed': [(s) => [budget(s, 1), budget(s, 0, { a: 'now', b: 'now' })], /a, b evicted, when 1 disruptions were allowed/],
-      'one that costs nothing': [(s) => [budget(s, 1), budget(s, 1, { a: 'now' })], /a evicted, and still 1 disruptions allowed of 1/],
+      'more than allowed': [(s) => [budget(s, 1), budget(s, 0, { a: 'now', b: 'now' })], /a, b evicted while 1 disruptions were allowed/],
+      'one that costs nothing': [(s) => [budget(s, 1), budget(s, 1, { a: 'now' })], /a evicted, but disruptionsAllowed went from 1 to 1/],
     },
   },
   NoOrphans: {
@@ -344,7 +347,7 @@ export const cases: Readonly<Record<string, Case>> = {
     planted: {
       'one that is left': [
         (s) => set(s, 'r', 1).pod('a', ownedBy('ReplicaSet', 'r')).remove('ReplicaSet', 'r').pass(31_000),
-        /Pod default\/a: is left, and its owner ReplicaSet owner is gone/,
+        /Pod default\/a: still exists after its owner ReplicaSet owner was deleted/,
       ],
     },
   },
@@ -355,9 +358,12 @@ export const cases: Readonly<Record<string, Case>> = {
       inNamespace(s).pod('a')
     },
     planted: {
-      'one that stays': [(s) => inNamespace(s, going).pass(130_000), /Namespace default: is being deleted, and still there, for 130000 ms/],
-      'one that leaves something': [(s) => inNamespace(s).pod('a').remove('Namespace', 'default'), /is gone, but Pod default\/a is left/],
-      'something made in none': [(s) => inNamespace(s).remove('Namespace', 'default').pod('a'), /made in namespace default, which is gone/],
+      'one that stays': [(s) => inNamespace(s, going).pass(130_000), /Namespace default: deletion has not finished \(for 130000 ms/],
+      'one that leaves something': [
+        (s) => inNamespace(s).pod('a').remove('Namespace', 'default'),
+        /was removed, but Pod default\/a is still present/,
+      ],
+      'something made in none': [(s) => inNamespace(s).remove('Namespace', 'default').pod('a'), /created in deleted namespace default/],
     },
   },
   LeaseOneHolder: {
@@ -375,13 +381,13 @@ export const cases: Readonly<Record<string, Case>> = {
           lease(s, 'a', '2', 0).pass(5000)
           lease(s, 'b', '3', 1)
         },
-        /Lease default\/leader: taken by b 5000 ms after a had renewed it for 15 s/,
+        /Lease default\/leader: acquired by b 5000 ms after a renewed it for 15 s/,
       ],
       'one that passes silently': [
         (s) => lease(lease(s, 'a', '1', 0).pass(20_000), 'b', '2', 0),
-        /passes from a to b, and leaseTransitions stays 0/,
+        /holder changed from a to b, but leaseTransitions is 0/,
       ],
-      'a count that falls': [(s) => [lease(s, 'a', '1', 3), lease(s, 'a', '2', 2)], /leaseTransitions falls from 3 to 2/],
+      'a count that falls': [(s) => [lease(s, 'a', '1', 3), lease(s, 'a', '2', 2)], /leaseTransitions decreased from 3 to 2/],
     },
   },
   Converges: {
@@ -396,13 +402,13 @@ export const cases: Readonly<Record<string, Case>> = {
     planted: {
       'a controller that sleeps': [
         (s) => deployment(s, 2).pass(130_000),
-        /Deployment default\/web: its controller has seen generation 0 of 1/,
+        /Deployment default\/web: observedGeneration is 0, but generation is 1/,
       ],
       'a pod that never is': [
         (s) => deployment(s, 2, { observedGeneration: 1, replicas: 2, updatedReplicas: 2, availableReplicas: 1 }).pass(130_000),
-        /wants 2, has 1 available, for 130000 ms without a fault/,
+        /wants 2, has 1 available \(for 130000 ms with no active fault\)/,
       ],
-      'an object that does not go': [(s) => s.pod('a', { ...going, finalizers: ['x'] }).pass(130_000), /is being deleted, and still there/],
+      'an object that does not go': [(s) => s.pod('a', { ...going, finalizers: ['x'] }).pass(130_000), /deletion has not finished/],
     },
   },
   NoHotLoop: {
@@ -429,7 +435,7 @@ export const cases: Readonly<Record<string, Case>> = {
     planted: {
       'a write': [
         (s) => s.pod('a').quiet().pass(1000).pod('a', { status: ready }),
-        /Pod default\/a: changed 1000 ms after everything was quiet/,
+        /Pod default\/a: changed 1000 ms after the cluster became idle/,
       ],
     },
   },

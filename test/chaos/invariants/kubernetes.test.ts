@@ -46,7 +46,7 @@ t.test('what a controller could not know is not held against it', async (t) => {
   t.same(judge(script), [])
   deployment(script, 1, { observedGeneration: 2 })
   set(script, 'new', 2)
-  t.match(judge(script), [/DeploymentWithinBounds.*scaled up to 7 replicas in all, but at most 2 may be/])
+  t.match(judge(script), [/DeploymentWithinBounds.*scaled up to 7 replicas in total; the maximum is 2/])
 })
 
 /** A random life of pods under a ReplicaSet, as a kubelet, a scheduler and a controller would write it. */
@@ -183,7 +183,7 @@ t.test('end states are compared but for what differs in every run', async (t) =>
   const reference = end(random)
   t.same(compareEndStates(reference, end(random)), [])
   t.match(compareEndStates(reference, end(random, 3)), [
-    { object: 'Pod default/web-*', message: '3 at the end, and 2 without faults' },
+    { object: 'Pod default/web-*', message: 'found 3 at the end, but 2 in the run without faults' },
     { object: 'ReplicaSet default/web', message: 'differs from the run without faults: spec.replicas is 3, not 2' },
   ])
   const failed = reference.map((one) => (one.kind === 'Pod' ? { ...one, status: { phase: 'Failed' } } : one))
@@ -206,5 +206,5 @@ t.test('end states are compared but for what differs in every run', async (t) =>
   t.same(compareEndStates([address('10.96.0.7', 'web')], [address('10.96.0.8', 'web')]), [])
   t.match(compareEndStates([address('10.96.0.7', 'web')], []), [{ object: 'IPAddress of services default/web' }])
   const script = new Script().pod('a')
-  t.match(judge(script, [sameEndState([])]), [/SameEndState: Pod default\/a: 1 at the end, and 0 without faults/])
+  t.match(judge(script, [sameEndState([])]), [/SameEndState: Pod default\/a: found 1 at the end, but 0 in the run without faults/])
 })

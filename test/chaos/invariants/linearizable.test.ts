@@ -307,8 +307,8 @@ t.test('a stale read is shown with what it could have answered', async (t) => {
       'after 2 operations:',
       '  a: write 1 -> done',
       '  a: write 2 -> done',
-      'the register holds 2; now one of these must come, and none can:',
-      '  b: read -> 1, but could only answer 2',
+      'the register holds 2; one of these operations must come next, but none is valid:',
+      '  b: read -> 1, but the model returns 2',
     ].join('\n'),
   )
 })

@@ -129,22 +129,22 @@ const planted: Readonly<
   ElectionSafety: {
     right: [member(1, { role: 'leader' }), member(2, { role: 'leader', term: 2 })],
     wrong: [member(1, { role: 'leader' }), member(2, { role: 'leader' })],
-    says: /leads term 1, which replica 1 leads as well/,
+    says: /is leader of term 1, but so is replica 1/,
   },
   LeaderAppendOnly: {
     right: [member(1, { role: 'leader', entries: log }), member(1, { term: 2, entries: [entry(1, 1)] })],
     wrong: [member(1, { role: 'leader', entries: log }), member(1, { role: 'leader', entries: [entry(1, 1)] })],
-    says: /its log ends at 1, after it ended at 2/,
+    says: /last log index decreased from 2 to 1/,
   },
   LogMatching: {
     right: [member(1, { entries: log }), member(2, { entries: [entry(1, 1), entry(2, 2)], term: 2 })],
     wrong: [member(1, { entries: log, previousTerm: 0 }), member(2, { entries: [entry(2, 1)], previousTerm: 2 })],
-    says: /before its entry 2 of term 1 is one of term 2, at replica 1 one of term 1/,
+    says: /entry 2 of term 1 follows term 2, but on replica 1 it follows term 1/,
   },
   LeaderCompleteness: {
     right: [member(1, { entries: log, commit: 2 }), member(2, { role: 'leader', term: 2, entries: [...log, entry(3, 2)] })],
     wrong: [member(1, { entries: log, commit: 2 }), member(2, { role: 'leader', term: 2, entries: [entry(1, 1), entry(2, 2)] })],
-    says: /leads term 2 without entry 2, which replica 1 committed in term 1/,
+    says: /is leader of term 2 without entry 2, which replica 1 committed in term 1/,
   },
   StateMachineSafety: {
     right: [member(1, { entries: log, commit: 2 }), member(2, { entries: log, commit: 2, applied: 2, stateHash: 'x' })],
@@ -152,7 +152,7 @@ const planted: Readonly<
       member(1, { entries: log, commit: 2, applied: 2, stateHash: 'x' }),
       member(2, { entries: log, commit: 2, applied: 2, stateHash: 'y' }),
     ],
-    says: /its state at 2 is another one than that of replica 1/,
+    says: /state at index 2 differs from replica 1/,
   },
   CommittedIsDurable: {
     right: [
@@ -165,32 +165,32 @@ const planted: Readonly<
       member(3, { durable: { ...synced, lastIndex: 0 } }),
       member(1, { role: 'leader', entries: log, commit: 2, durable: synced, voters: [[1, 2, 3]] }),
     ],
-    says: /commits entry 2, which 1 of 3 voters have on disk/,
+    says: /committed entry 2, which only 1 of 3 voters have on disk/,
   },
   VoteOnce: {
     right: [member(1, { vote: 2 }), member(1, { incarnation: 2, vote: 3 }), member(1, { incarnation: 2, term: 2, vote: 2 })],
     wrong: [member(1, { durable: { ...synced, vote: 2 } }), member(1, { incarnation: 2, durable: { ...synced, vote: 3 } })],
-    says: /votes for replica 2 and for replica 3 in term 1/,
+    says: /voted for both replica 2 and replica 3 in term 1/,
   },
   MonotoneTerm: {
     right: [member(1, { term: 3, durable: { ...synced, term: 2 } }), member(1, { term: 2, incarnation: 2 })],
     wrong: [member(1, { term: 3, durable: { ...synced, term: 3 } }), member(1, { term: 2, incarnation: 2 })],
-    says: /term falls from 3 to 2/,
+    says: /term decreased from 3 to 2/,
   },
   MonotoneCommit: {
     right: [member(1, { entries: log, commit: 2 }), member(1, { entries: log, commit: 0, incarnation: 2 })],
     wrong: [member(1, { entries: log, commit: 2 }), member(1, { entries: log, commit: 1 })],
-    says: /commit falls from 2 to 1/,
+    says: /commit index decreased from 2 to 1/,
   },
   AppliedWithinCommit: {
     right: [member(1, { entries: log, commit: 2, applied: 2, snapshot: { index: 1, term: 1 } })],
     wrong: [member(1, { entries: log, commit: 1, applied: 2 })],
-    says: /has applied 2, and committed 1/,
+    says: /applied index 2 exceeds commit index 1/,
   },
   MatchWithinLog: {
     right: [member(1, { role: 'leader', entries: log, match: { 2: 2 } })],
     wrong: [member(1, { role: 'leader', entries: log, match: { 2: 3 } })],
-    says: /believes replica 2 to match 3, and its log ends at 2/,
+    says: /match index 3 for replica 2 exceeds last log index 2/,
   },
 }
 
@@ -210,5 +210,5 @@ t.test('each invariant is broken by what is planted for it, and by nothing less'
   monitor.observe(member(1, { entries: log, commit: 2 }))
   const [first] = monitor.observe(member(2, { entries: [entry(1, 1), entry(2, 1, 'other')], commit: 2, timeMs: 9 }))
   t.match(first, { invariant: 'LogMatching', objects: ['replica 2'], timeMs: 9 })
-  t.match(monitor.violations[1], { invariant: 'StateMachineSafety', message: /commits entry 2 of term 1, .* with another content/ })
+  t.match(monitor.violations[1], { invariant: 'StateMachineSafety', message: /committed entry 2 of term 1, .* with different content/ })
 })

@@ -19,16 +19,16 @@ interface Row {
 }
 
 const tables: Readonly<Record<string, readonly Row[]>> = {
-  'The store': storeInvariants,
-  'Watches of the store': watchGuarantees,
+  Store: storeInvariants,
+  'Store watches': watchGuarantees,
   Raft: raftInvariants,
-  'Watches of the API': objectWatchGuarantees,
+  'API watches': objectWatchGuarantees,
   Kubernetes: [...kubernetesInvariants, sameEndState([])],
 }
 
 function tableOf(rows: readonly Row[]): string {
   return [
-    '| Name | What it says | Source |',
+    '| Name | Rule | Source |',
     '| --- | --- | --- |',
     ...rows.map((row) => `| \`${row.name}\` | ${row.description} | ${row.source} |`),
   ].join('\n')

@@ -232,9 +232,7 @@ t.test('each of the nine guarantees is broken by one fault, and seen by its own 
     )
   }
   const strange = checkWatches([mapEvents(good, (event) => ({ ...event, item: { ...event.item, value: 'never written' } }))], timeline)
-  t.match(strange, [
-    { invariant: 'WatchReliable', resourceVersion: '2', message: 'an event of "a/1" at revision 2 that is not what was written' },
-  ])
+  t.match(strange, [{ invariant: 'WatchReliable', resourceVersion: '2', message: 'event for "a/1" at revision 2 differs from the write' }])
 })
 
 t.test('an event left out of any watch is seen', async (t) => {

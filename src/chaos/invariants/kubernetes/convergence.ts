@@ -8,7 +8,7 @@ import { observedGenerationOf } from './specs.js'
 export const convergence: Invariant = {
   name: 'Converges',
   description:
-    'Deployments, ReplicaSets, StatefulSets and DaemonSets have the pods they ask for, up to date and ready, and what is being deleted is gone, within a bound.',
+    'Within the time limit, Deployments, ReplicaSets, StatefulSets and DaemonSets have their desired pods, updated and ready, and pending deletions finish.',
   source: 'Kubernetes docs, "Controllers" (desired versus current state); kstatus',
   begin({ convergenceMs }) {
     const overdue = new Overdue(convergenceMs)
@@ -31,7 +31,7 @@ export const convergence: Invariant = {
 /** What an object still lacks, in words; undefined when it is as it is asked to be. */
 export function unconverged(object: KubeObject): string | undefined {
   // Namespaces have an invariant of their own; leases of nodes and the like are never deleted slowly.
-  if (object.metadata.deletionTimestamp) return groupKindOf(object) === 'Namespace' ? undefined : 'is being deleted, and still there'
+  if (object.metadata.deletionTimestamp) return groupKindOf(object) === 'Namespace' ? undefined : 'deletion has not finished'
   switch (groupKindOf(object)) {
     case 'apps/Deployment': {
       const { spec, status } = object as unknown as Deployment
@@ -65,7 +65,7 @@ export function unconverged(object: KubeObject): string | undefined {
 function unobserved(object: KubeObject): string | undefined {
   const { generation = 0 } = object.metadata
   const observed = observedGenerationOf(object)
-  return observed < generation ? `its controller has seen generation ${observed} of ${generation}` : undefined
+  return observed < generation ? `observedGeneration is ${observed}, but generation is ${generation}` : undefined
 }
 
 function lacks(wanted: number, counts: Readonly<Record<string, number | undefined>>): string | undefined {

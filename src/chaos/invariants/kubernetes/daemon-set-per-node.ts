@@ -8,7 +8,7 @@ import { isActive } from './pods.js'
 
 export const daemonSetPerNode: Invariant = {
   name: 'DaemonSetOnePerNode',
-  description: 'A DaemonSet has at most one active pod on each node (two while it surges), for longer than a bound.',
+  description: 'A DaemonSet does not have more than one active pod per node (two during a surge) for longer than the time limit.',
   source: 'Kubernetes docs, "DaemonSet"; pkg/controller/daemon (podsShouldBeOnNode)',
   begin({ reactionMs }) {
     const overdue = new Overdue(reactionMs)

@@ -11,8 +11,7 @@ import { Specs } from './specs.js'
 
 export const deploymentRollout: Invariant = {
   name: 'DeploymentWithinBounds',
-  description:
-    'A rolling Deployment never scales its ReplicaSets up beyond replicas + maxSurge, nor down so that fewer than replicas - maxUnavailable are available.',
+  description: 'A rolling update never scales above replicas + maxSurge, or below replicas - maxUnavailable available pods.',
   source: 'Kubernetes docs, "Rolling Update Deployment"; pkg/controller/deployment/rolling.go',
   begin() {
     const specs = new Specs<Deployment>('apps/Deployment')
@@ -42,7 +41,7 @@ export const deploymentRollout: Invariant = {
 function tooMany(sets: readonly ReplicaSet[], versions: readonly Deployment[]): string[] {
   const total = sum(sets, ({ spec }) => spec?.replicas ?? 0)
   const bound = Math.max(...versions.map((version) => rollingBounds(version).most))
-  return total > bound ? [`scaled up to ${total} replicas in all, but at most ${bound} may be`] : []
+  return total > bound ? [`scaled up to ${total} replicas in total; the maximum is ${bound}`] : []
 }
 
 /** Under a fault pods come and go while the controller decides: then it is not judged by what it could not know. */
@@ -53,7 +52,7 @@ function tooFew(sets: readonly ReplicaSet[], scaled: ReplicaSet, before: number,
   const available = (set: ReplicaSet, replicas = set.spec?.replicas ?? 0): number => Math.min(set.status?.availableReplicas ?? 0, replicas)
   const after = sum(sets, (set) => available(set))
   const was = after - available(scaled) + available(scaled, before)
-  return was >= bound && after < bound ? [`scaled down from ${was} to ${after} available replicas, but at least ${bound} must be`] : []
+  return was >= bound && after < bound ? [`scaled down from ${was} to ${after} available replicas; the minimum is ${bound}`] : []
 }
 
 /** The least available and the most replicas that a rollout may have (deploymentutil.ResolveFenceposts). */

@@ -7,7 +7,8 @@ import { isReady, isTerminal } from './pods.js'
 
 export const endpointsReady: Invariant = {
   name: 'EndpointsOnlyReady',
-  description: 'An endpoint that an EndpointSlice calls ready is a pod that is ready and not going, but for a bound.',
+  description:
+    'An endpoint does not stay ready for longer than the time limit after its pod becomes unready, starts terminating or is deleted.',
   source: 'Kubernetes docs, "EndpointSlices", conditions; KEP-1672',
   begin({ reactionMs }) {
     const overdue = new Overdue(reactionMs)
@@ -62,11 +63,11 @@ function wrongOf({ targetRef, conditions, addresses }: Endpoint, { metadata }: E
   // Absent means ready (discovery/v1).
   if (targetRef?.kind !== 'Pod' || conditions?.ready === false) return undefined
   const pod = world.get<Pod>('Pod', targetRef.namespace ?? metadata.namespace, targetRef.name ?? '')
-  if (!pod || (targetRef.uid && targetRef.uid !== pod.metadata.uid)) return 'a ready endpoint is a pod that is gone'
-  if (isTerminal(pod)) return 'a ready endpoint is a pod that has ended'
-  if (pod.metadata.deletionTimestamp) return 'a ready endpoint is a pod that is going'
-  if (!isReady(pod)) return 'a ready endpoint is a pod that is not ready'
+  if (!pod || (targetRef.uid && targetRef.uid !== pod.metadata.uid)) return 'a ready endpoint refers to a deleted pod'
+  if (isTerminal(pod)) return 'a ready endpoint refers to a terminated pod'
+  if (pod.metadata.deletionTimestamp) return 'a ready endpoint refers to a terminating pod'
+  if (!isReady(pod)) return 'a ready endpoint refers to a pod that is not ready'
   const ips = (pod.status?.podIPs ?? []).map(({ ip }) => ip)
   const strange = addresses.find((address) => !ips.includes(address))
-  return strange === undefined ? undefined : `a ready endpoint has address ${strange}, its pod ${ips.join(' and ')}`
+  return strange === undefined ? undefined : `a ready endpoint has address ${strange}, but its pod has ${ips.join(' and ')}`
 }

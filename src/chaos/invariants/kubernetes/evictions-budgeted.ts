@@ -11,7 +11,7 @@ import { isReady, isTerminal } from './pods.js'
 
 export const evictionsBudgeted: Invariant = {
   name: 'EvictionsWithinBudget',
-  description: 'A ready pod is evicted only when its PodDisruptionBudget allowed one more disruption, which was taken from it first.',
+  description: 'A ready pod is evicted only if its PodDisruptionBudget allows a disruption, and the budget is decremented first.',
   source: 'Kubernetes docs, "Disruptions"; pkg/registry/core/pod/storage/eviction.go',
   begin() {
     /** Names of pods that were paid for, by budget. */
@@ -29,7 +29,7 @@ export const evictionsBudgeted: Invariant = {
           .filter((budget) => !paid.get(uidOf(budget))?.has(pod.metadata.name))
           .map((budget) => ({
             objects: [describeObject(budget), describeObject(pod)],
-            message: 'evicted without taking a disruption from its budget',
+            message: 'evicted without decrementing its disruption budget',
           }))
       },
     }
@@ -47,9 +47,9 @@ function judgeBudget(budget: PodDisruptionBudget, before: PodDisruptionBudget | 
   const found: Finding[] = []
   if (allowed < 0) found.push({ objects, message: `allows ${allowed} disruptions` })
   const had = before?.status?.disruptionsAllowed ?? 0
-  if (before && added.length > had) found.push({ objects, message: `${added.join(', ')} evicted, when ${had} disruptions were allowed` })
+  if (before && added.length > had) found.push({ objects, message: `${added.join(', ')} evicted while ${had} disruptions were allowed` })
   else if (before && added.length > 0 && allowed > had - added.length)
-    found.push({ objects, message: `${added.join(', ')} evicted, and still ${allowed} disruptions allowed of ${had}` })
+    found.push({ objects, message: `${added.join(', ')} evicted, but disruptionsAllowed went from ${had} to ${allowed}` })
   return found
 }
 

@@ -7,7 +7,7 @@ import { describeObject } from '../world.js'
 
 export const finalizers: Invariant = {
   name: 'FinalizersAwaited',
-  description: 'An object with finalizers does not vanish before its deletion has begun, and gets none after that.',
+  description: 'An object with finalizers is not removed before it is marked for deletion, and gains no finalizer afterwards.',
   source: 'Kubernetes docs, "Finalizers"; apimachinery ValidateObjectMetaAccessorUpdate',
   begin: () => ({
     observe({ type, object, previous }) {
@@ -17,11 +17,11 @@ export const finalizers: Invariant = {
       const waiting = before.finalizers ?? []
       if (type === 'DELETED')
         return waiting.length > 0 && !before.deletionTimestamp
-          ? [{ objects, message: `vanishes with the finalizers ${waiting.join(', ')}, its deletion never having begun` }]
+          ? [{ objects, message: `removed with finalizers ${waiting.join(', ')} without being marked for deletion` }]
           : undefined
       if (!before.deletionTimestamp) return undefined
       const added = (object.metadata.finalizers ?? []).filter((one) => !waiting.includes(one))
-      return added.length > 0 ? [{ objects, message: `gets the finalizer ${added.join(', ')} when its deletion has begun` }] : undefined
+      return added.length > 0 ? [{ objects, message: `finalizer ${added.join(', ')} was added after deletion began` }] : undefined
     },
   }),
 }

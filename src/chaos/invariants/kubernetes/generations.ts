@@ -20,7 +20,7 @@ const counting = new Set([
 export const generations: Invariant = {
   name: 'GenerationCountsSpec',
   description:
-    'generation never falls, rises when the spec changes and only then (or when deletion begins), and observedGeneration never exceeds it nor falls.',
+    'generation increases when the spec changes, may increase when deletion begins, and is otherwise constant. observedGeneration never decreases or exceeds it.',
   source: 'Kubernetes API conventions, "Metadata" (generation) and "Typical status properties" (observedGeneration)',
   begin: () => ({
     observe({ type, object, previous }) {
@@ -38,20 +38,20 @@ function wrongObserved(object: KubeObject, before: KubeObject | undefined): stri
   const { generation } = object.metadata
   const observed = observedGenerationOf(object)
   const found: string[] = []
-  if (generation !== undefined && observed > generation) found.push(`observedGeneration ${observed} is beyond generation ${generation}`)
+  if (generation !== undefined && observed > generation) found.push(`observedGeneration ${observed} exceeds generation ${generation}`)
   const had = before ? observedGenerationOf(before) : 0
-  if (observed < had) found.push(`observedGeneration falls from ${had} to ${observed}`)
+  if (observed < had) found.push(`observedGeneration decreased from ${had} to ${observed}`)
   return found
 }
 
 function wrongGeneration(object: KubeObject, before: KubeObject): string[] {
   const [now, was] = [object.metadata.generation, before.metadata.generation]
   if (now === undefined || was === undefined) return []
-  if (now < was) return [`generation falls from ${was} to ${now}`]
+  if (now < was) return [`generation decreased from ${was} to ${now}`]
   const groupKind = groupKindOf(object)
   if (now === was) {
     const isMissed = counting.has(groupKind) && !isSame(object['spec'], before['spec'])
-    return isMissed ? [`the spec changes, and generation stays ${now}`] : []
+    return isMissed ? [`the spec changed, but generation is still ${now}`] : []
   }
   if (object.metadata.deletionTimestamp !== before.metadata.deletionTimestamp) return []
   // The strategy of Deployments counts annotations as well.
@@ -60,5 +60,5 @@ function wrongGeneration(object: KubeObject, before: KubeObject): string[] {
   const { metadata: _, status: own, ...asked } = object
   const { metadata: __, status: other, ...askedBefore } = before
   const changes = !isSame(asked, askedBefore) || (!counting.has(groupKind) && !isSame(own, other))
-  return changes ? [] : [`generation rises from ${was} to ${now}, and what is asked for is the same`]
+  return changes ? [] : [`generation increased from ${was} to ${now} without a spec change`]
 }

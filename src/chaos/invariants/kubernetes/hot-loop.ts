@@ -8,7 +8,7 @@ const minuteMs = 60_000
 
 export const hotLoop: Invariant = {
   name: 'NoHotLoop',
-  description: 'No object is written more often in a minute than a bound, nor more than a few times with nothing changed.',
+  description: 'No object exceeds the limits on writes per minute and on writes that change nothing.',
   source: 'Kubernetes API conventions (controllers are level-based and idempotent); Sieve (OSDI 2022)',
   begin({ writesPerMinuteMax, emptyWritesMax }) {
     const writes = new Map<string, number[]>()

@@ -10,13 +10,13 @@ const heartbeats = new Set(['coordination.k8s.io/Lease', 'Event', 'events.k8s.io
 
 export const idempotence: Invariant = {
   name: 'QuietMeansNoWrites',
-  description: 'After the run was declared quiet, no object is written but Leases, Events and the status of Nodes.',
+  description: 'Once the run is declared idle, only Leases, Events and Node status are written.',
   source: 'Kubernetes docs, "Controllers"; Anvil (OSDI 2024), eventually stable reconciliation',
   begin: () => ({
     observe({ type, object }, { quietSinceMs, timeMs }) {
       if (quietSinceMs === undefined || heartbeats.has(groupKindOf(object)) || isHealthyNode(object)) return undefined
-      const did = { ADDED: 'made', MODIFIED: 'changed', DELETED: 'deleted' }[type]
-      return [{ objects: [describeObject(object)], message: `${did} ${timeMs - quietSinceMs} ms after everything was quiet` }]
+      const did = { ADDED: 'created', MODIFIED: 'changed', DELETED: 'deleted' }[type]
+      return [{ objects: [describeObject(object)], message: `${did} ${timeMs - quietSinceMs} ms after the cluster became idle` }]
     },
   }),
 }

@@ -6,8 +6,7 @@ import { describeObject, groupKindOf } from '../world.js'
 
 export const jobCompletions: Invariant = {
   name: 'JobCompletesOnce',
-  description:
-    'A Job never counts more successes than its completions, never loses one, counts each index once, and when it is complete or failed it stays so.',
+  description: "A Job's succeeded count never decreases or exceeds completions, each index counts once, and Complete and Failed are final.",
   source: 'Kubernetes docs, "Jobs"; KEP-2307 (tracking with finalizers), KEP-2214 (indexed Job)',
   begin: () => ({
     observe({ type, object, previous }) {
@@ -22,9 +21,9 @@ function wrongs(job: Job, before: Job | undefined): string[] {
   const found: string[] = []
   const { completions, completionMode, successPolicy } = job.spec ?? {}
   const succeeded = job.status?.succeeded ?? 0
-  if (completions !== undefined && succeeded > completions) found.push(`${succeeded} succeeded of ${completions} completions`)
+  if (completions !== undefined && succeeded > completions) found.push(`succeeded is ${succeeded}, but completions is ${completions}`)
   const had = before?.status?.succeeded ?? 0
-  if (succeeded < had) found.push(`${succeeded} succeeded, after ${had} had`)
+  if (succeeded < had) found.push(`succeeded decreased from ${had} to ${succeeded}`)
   const isComplete = conditionIs(job.status?.conditions, 'Complete', 'True')
   const isFailed = conditionIs(job.status?.conditions, 'Failed', 'True')
   if (isComplete && isFailed) found.push('both complete and failed')
@@ -44,12 +43,12 @@ function wrongIndexes(job: Job, before: Job | undefined): string[] {
   const completions = job.spec?.completions ?? 0
   if (unique.size < indexes.length) found.push(`an index is completed twice: ${job.status?.completedIndexes}`)
   const outside = indexes.find((index) => index >= completions)
-  if (outside !== undefined) found.push(`index ${outside} is completed, of ${completions}`)
+  if (outside !== undefined) found.push(`completed index ${outside} is out of range for ${completions} completions`)
   if (unique.size !== (job.status?.succeeded ?? 0))
     found.push(`${job.status?.succeeded ?? 0} succeeded, but ${unique.size} indexes are completed`)
   const lost = indexesIn(before?.status?.completedIndexes).find((index) => !unique.has(index))
   // An elastic Job that was made smaller forgets the indexes above (KEP-3715).
-  if (lost !== undefined && lost < completions) found.push(`index ${lost} was completed, and is no longer`)
+  if (lost !== undefined && lost < completions) found.push(`index ${lost} is no longer marked completed`)
   return found
 }
 

@@ -8,8 +8,7 @@ import { describeObject, groupKindOf, uidOf } from '../world.js'
 
 export const leaseHolder: Invariant = {
   name: 'LeaseOneHolder',
-  description:
-    'A Lease changes its holder only after it was released or has run out, and then leaseTransitions rises by one; it never falls.',
+  description: 'A Lease changes holder only after it is released or expires. leaseTransitions then increases by one, and never decreases.',
   source: 'Kubernetes docs, "Leases"; client-go tools/leaderelection (tryAcquireOrRenew)',
   begin({ leaseToleranceMs }) {
     /** When its holder was last seen to renew, by the observer's clock: holders' clocks may be wrong. */
@@ -29,14 +28,13 @@ export const leaseHolder: Invariant = {
         const found: string[] = []
         const [holder, had] = [spec?.holderIdentity ?? '', before.holderIdentity ?? '']
         const [transitions = 0, hadTransitions = 0] = [spec?.leaseTransitions, before.leaseTransitions]
-        if (transitions < hadTransitions) found.push(`leaseTransitions falls from ${hadTransitions} to ${transitions}`)
+        if (transitions < hadTransitions) found.push(`leaseTransitions decreased from ${hadTransitions} to ${transitions}`)
         if (holder !== '' && had !== '' && holder !== had) {
           const agoMs = timeMs - (last ?? timeMs)
           const neededMs = (before.leaseDurationSeconds ?? 0) * 1000 - leaseToleranceMs
-          if (agoMs < neededMs)
-            found.push(`taken by ${holder} ${agoMs} ms after ${had} had renewed it for ${before.leaseDurationSeconds} s`)
+          if (agoMs < neededMs) found.push(`acquired by ${holder} ${agoMs} ms after ${had} renewed it for ${before.leaseDurationSeconds} s`)
           if (before.leaseTransitions !== undefined && transitions === hadTransitions)
-            found.push(`passes from ${had} to ${holder}, and leaseTransitions stays ${transitions}`)
+            found.push(`holder changed from ${had} to ${holder}, but leaseTransitions is ${transitions}`)
         }
         return found.map((message) => ({ objects: [describeObject(object)], message }))
       },

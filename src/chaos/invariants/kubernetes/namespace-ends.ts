@@ -4,7 +4,7 @@ import { describeObject, groupKindOf, uidOf } from '../world.js'
 
 export const namespaceEnds: Invariant = {
   name: 'NamespaceEnds',
-  description: 'A namespace that is being deleted is gone within a bound, and with it every object in it.',
+  description: 'A terminating namespace and all its objects are removed within the time limit.',
   source: 'Kubernetes docs, "Namespaces"; pkg/controller/namespace/deletion',
   begin({ convergenceMs }) {
     const overdue = new Overdue(convergenceMs)
@@ -15,7 +15,7 @@ export const namespaceEnds: Invariant = {
           const { namespace } = object.metadata
           // Only of a namespace that was seen is it known that it is gone.
           return type === 'ADDED' && namespace && gone.has(namespace) && !world.get('Namespace', undefined, namespace)
-            ? [{ objects: [describeObject(object)], message: `made in namespace ${namespace}, which is gone` }]
+            ? [{ objects: [describeObject(object)], message: `created in deleted namespace ${namespace}` }]
             : undefined
         }
         const { name, deletionTimestamp } = object.metadata
@@ -25,7 +25,7 @@ export const namespaceEnds: Invariant = {
           overdue.mark(
             key,
             world,
-            deletionTimestamp ? { objects: [describeObject(object)], message: 'is being deleted, and still there' } : undefined,
+            deletionTimestamp ? { objects: [describeObject(object)], message: 'deletion has not finished' } : undefined,
           )
           return undefined
         }
@@ -36,7 +36,7 @@ export const namespaceEnds: Invariant = {
         return [
           {
             objects: [describeObject(object)],
-            message: `is gone, but ${left.slice(0, 3).map(describeObject).join(', ')} ${left.length === 1 ? 'is' : 'are'} left`,
+            message: `was removed, but ${left.slice(0, 3).map(describeObject).join(', ')} ${left.length === 1 ? 'is' : 'are'} still present`,
           },
         ]
       },

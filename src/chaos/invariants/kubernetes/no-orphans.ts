@@ -8,7 +8,7 @@ import { describeObject, uidOf, type World } from '../world.js'
 
 export const noOrphans: Invariant = {
   name: 'NoOrphans',
-  description: 'An object whose owners are all gone is deleted within a bound.',
+  description: 'An object whose owners have all been deleted is deleted within the time limit.',
   source: 'Kubernetes docs, "Garbage Collection"; pkg/controller/garbagecollector',
   begin({ reactionMs }) {
     const overdue = new Overdue(reactionMs)
@@ -21,7 +21,7 @@ export const noOrphans: Invariant = {
       overdue.mark(
         uidOf(object),
         world,
-        isLeft ? { objects: [describeObject(object)], message: `is left, and its owner ${names} is gone` } : undefined,
+        isLeft ? { objects: [describeObject(object)], message: `still exists after its owner ${names} was deleted` } : undefined,
       )
     }
     return {

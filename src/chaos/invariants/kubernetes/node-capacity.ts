@@ -10,8 +10,7 @@ import { isTerminal } from './pods.js'
 
 export const nodeCapacity: Invariant = {
   name: 'NodeNotOverCapacity',
-  description:
-    "The requests of the pods that the scheduler bound to a node never exceed the node's allocatable resources, nor their number its pods.",
+  description: 'The pods that the scheduler binds to a node never exceed its allocatable resources or pod count.',
   source: 'Kubernetes docs, "How Pods with resource requests are scheduled"; plugins/noderesources/fit.go',
   begin() {
     const bound = new Set<string>()

@@ -5,7 +5,7 @@ import { describeObject } from '../world.js'
 export const objectVersions: Invariant = {
   name: 'ObjectVersionsRise',
   description:
-    'Every change of an object has a higher resourceVersion; uid and creationTimestamp never change in its life; deletionTimestamp is never taken back.',
+    "Every change increases an object's resourceVersion. uid and creationTimestamp never change, and deletionTimestamp is never cleared.",
   source: 'Kubernetes API conventions, "Concurrency Control and Consistency" and "Metadata"',
   begin: () => ({
     observe({ type, object, previous }) {
@@ -13,14 +13,14 @@ export const objectVersions: Invariant = {
       const before = previous?.metadata
       const found: string[] = []
       if (!metadata.resourceVersion) found.push('has no resourceVersion')
-      if (!before && type !== 'ADDED') found.push(`is ${type === 'DELETED' ? 'deleted' : 'changed'}, and was not there`)
-      if (before && type === 'ADDED') found.push('is made, and is there already')
+      if (!before && type !== 'ADDED') found.push(`was ${type === 'DELETED' ? 'deleted' : 'changed'}, but did not exist`)
+      if (before && type === 'ADDED') found.push('was created, but already existed')
       if (before && Number(metadata.resourceVersion) <= Number(before.resourceVersion))
         found.push(`resourceVersion ${metadata.resourceVersion} after ${before.resourceVersion}`)
       if (before && type !== 'ADDED') {
-        if (metadata.uid !== before.uid) found.push(`changes its uid from ${before.uid} to ${metadata.uid}`)
-        if (metadata.creationTimestamp !== before.creationTimestamp) found.push('changes its creationTimestamp')
-        if (before.deletionTimestamp && !metadata.deletionTimestamp) found.push('its deletion is taken back')
+        if (metadata.uid !== before.uid) found.push(`uid changed from ${before.uid} to ${metadata.uid}`)
+        if (metadata.creationTimestamp !== before.creationTimestamp) found.push('creationTimestamp changed')
+        if (before.deletionTimestamp && !metadata.deletionTimestamp) found.push('deletionTimestamp was cleared')
       }
       return found.map((message) => ({ objects: [describeObject(object)], message }))
     },

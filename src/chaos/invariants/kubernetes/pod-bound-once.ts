@@ -5,7 +5,7 @@ import { describeObject, groupKindOf } from '../world.js'
 
 export const podBoundOnce: Invariant = {
   name: 'PodBoundOnce',
-  description: 'A pod is bound to at most one node, and never to another one later.',
+  description: 'Once a pod is bound to a node, its node never changes.',
   source: 'core/v1 Binding; pkg/registry/core/pod/storage (assignPod refuses a pod that is assigned)',
   begin: () => ({
     observe({ type, object, previous }) {
@@ -13,7 +13,7 @@ export const podBoundOnce: Invariant = {
       const before = (previous as Pod | undefined)?.spec?.nodeName
       const now = (object as Pod).spec?.nodeName
       if (!before || before === now) return undefined
-      return [{ objects: [describeObject(object)], message: `bound to node ${before}, then ${now ? `to node ${now}` : 'to none'}` }]
+      return [{ objects: [describeObject(object)], message: `bound to node ${before}, then ${now ? `to node ${now}` : 'unbound'}` }]
     },
   }),
 }

@@ -6,7 +6,7 @@ import { isTerminal } from './pods.js'
 
 export const podIpUnique: Invariant = {
   name: 'PodIpUnique',
-  description: 'No two pods that have not ended share an IP, unless they use the network of their node.',
+  description: 'No two non-terminated pods share an IP address, unless they use the host network.',
   source: 'Kubernetes docs, "The Kubernetes network model"',
   begin() {
     const holders = new Map<string, Map<string, string>>()

@@ -8,7 +8,7 @@ import { isActive } from './pods.js'
 
 export const replicaSetSurplus: Invariant = {
   name: 'ReplicaSetNotOver',
-  description: 'A ReplicaSet never has more active pods than replicas for longer than a bound.',
+  description: 'A ReplicaSet does not have more active pods than replicas for longer than the time limit.',
   source: 'Kubernetes docs, "ReplicaSet"; pkg/controller/replicaset (manageReplicas)',
   begin({ reactionMs }) {
     const overdue = new Overdue(reactionMs)

@@ -72,7 +72,7 @@ export const defaultMask: EndStateMask = {
 export function sameEndState(reference: readonly KubeObject[], mask: EndStateMask = defaultMask): Invariant {
   return {
     name: 'SameEndState',
-    description: 'A run with faults ends in the state that the same run without faults ends in, but for what differs in every run.',
+    description: 'A run with faults ends in the same state as the run without faults, ignoring values that differ in every run.',
     source: 'Sieve (OSDI 2022); Acto (SOSP 2023), differential oracle',
     begin: () => ({
       finish: (world) =>
@@ -96,7 +96,8 @@ export function compareEndStates(
   const [wanted, found] = [bags(reference, mask), bags(actual, mask)]
   return [...new Set([...wanted.keys(), ...found.keys()])].sort().flatMap((object): Difference[] => {
     const [want = [], have = []] = [wanted.get(object), found.get(object)]
-    if (want.length !== have.length) return [{ object, message: `${have.length} at the end, and ${want.length} without faults` }]
+    if (want.length !== have.length)
+      return [{ object, message: `found ${have.length} at the end, but ${want.length} in the run without faults` }]
     const rest = [...want]
     const strange = have.filter((one) => {
       const at = rest.findIndex((other) => isSame(one, other))

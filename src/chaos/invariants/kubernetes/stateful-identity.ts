@@ -10,7 +10,7 @@ import { hasRunningContainer, isTerminal } from './pods.js'
 
 export const statefulIdentity: Invariant = {
   name: 'StatefulSetAtMostOne',
-  description: 'For each identity of a StatefulSet at most one pod has running containers.',
+  description: 'At most one pod per StatefulSet ordinal has running containers.',
   source: 'Kubernetes docs, "Force Delete StatefulSet Pods" (at most one semantics)',
   begin() {
     /** By identity: uid and node of each pod whose containers may run. */
@@ -32,7 +32,7 @@ export const statefulIdentity: Invariant = {
         if (type === 'DELETED') return undefined
         forgetNodes(own, uid, world)
         if (own.size < 2) return undefined
-        return [{ objects: [identity], message: `runs ${own.size} times, as uids ${[...own.keys()].join(' and ')}` }]
+        return [{ objects: [identity], message: `${own.size} instances are running, with uids ${[...own.keys()].join(' and ')}` }]
       },
     }
   },

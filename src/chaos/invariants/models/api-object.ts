@@ -40,7 +40,7 @@ export const apiObjectModel: Model<string | null, ApiObjectInput, ApiObjectOutpu
   changesNothing: (_, output) => output.type !== 'done',
   key: (state) => (state === null ? 'absent' : `=${state}`),
   partition: (input) => input.key,
-  describeState: (state) => (state === null ? 'the object is not there' : `the object holds "${state}"`),
+  describeState: (state) => (state === null ? 'the object does not exist' : `the object holds "${state}"`),
   describe: (input) =>
     `${input.type} ${input.key}${'value' in input ? ` "${input.value}"` : ''}${'expected' in input ? ` if "${input.expected}"` : ''}`,
   describeOutput: (output) => (output.type === 'value' ? `"${output.value}"` : output.type === 'error' ? output.reason : 'done'),

@@ -1,0 +1,27 @@
+/** Runs the examples of the chaos guide as typed. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { docExamples } from '../support/doc-examples.js'
+import { noKubectl } from '../support/kubectl.js'
+
+const page = 'docs/guides/chaos.md'
+const timeout = 180_000
+t.setTimeout(3 * timeout)
+
+t.test('the first plan passes and writes a report', { timeout }, async (t) => {
+  const { sh, block, dir } = docExamples(t, page)
+  t.match((await sh(block('Run a plan', 'sh'))).stdout, /^Verdict +passed$/m)
+  t.match(readFileSync(join(dir, 'report.html'), 'utf8'), /Passed: no acknowledged write was lost/)
+})
+
+t.test('the library example passes', { timeout }, async (t) => {
+  const { js, block } = docExamples(t, page)
+  t.match((await js(block('From the library', 'js'))).stdout, /^passed [1-9][\s\S]*actor: 'scheduler'/m)
+})
+
+t.test('kubectl injects and heals the partition', { timeout, skip: noKubectl() }, async (t) => {
+  const { up, sh, block } = docExamples(t, page)
+  await up('troupe up --chaos --runtime sim --nodes 0')
+  t.match((await sh(block('Chaos Mesh resources', 'sh'))).stdout, /condition met[\s\S]*annotated[\s\S]*deleted/)
+})
