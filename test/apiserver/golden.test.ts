@@ -22,6 +22,8 @@ t.test('the recorded requests are answered as upstream answers them', { skip: no
     [],
     'every difference is a difference between 1.26 and 1.36',
   )
+  const unchecked = verdicts.find((verdict) => verdict.unchecked)
+  t.match(judge({ row: unchecked.row, status: 500, body: {} }).wrong, /got {2}500/, 'a server error is wrong even in an unchecked row')
   const text = report(verdicts)
   if (process.env['UPDATE']) writeFileSync(page, text)
   t.equal(readFileSync(page, 'utf8'), text, 'the page tells it as it is')

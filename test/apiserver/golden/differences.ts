@@ -26,22 +26,23 @@ interface Rewording {
   readonly reason: string
 }
 
-/** Begins reasons where it is us who differ, not 1.36. */
-export const ours = 'not 1.36: '
-
 const rewordings: readonly Rewording[] = [
   {
     old: /into Go struct field \S+ of type/g,
     now: withInlined,
-    reason: 'what does not fit is told with the structs around it in 1.36',
+    reason: 'decoding errors include embedded struct names in 1.36',
   },
-  { old: /(scheduling\.tolerations)\.tolerations/g, now: '$1', reason: 'the tolerations of a RuntimeClass have their right place in 1.36' },
+  {
+    old: /(scheduling\.tolerations)\.tolerations/g,
+    now: '$1',
+    reason: 'RuntimeClass toleration errors have the correct field path in 1.36',
+  },
   {
     old: /(spec\.(?:type|limited\.limitResponse\.type): )Unsupported value: "": supported values: (?:"Exempt", "Limited"|"Queue", "Reject")/g,
     now: '$1Required value',
-    reason: 'what is missing is called that in 1.36',
+    reason: 'missing fields are reported as Required in 1.36',
   },
-  { old: /(handler: )Invalid value: "": .*$/g, now: '$1Required value', reason: 'what is missing is called that in 1.36' },
+  { old: /(handler: )Invalid value: "": .*$/g, now: '$1Required value', reason: 'missing fields are reported as Required in 1.36' },
   {
     old: /^(Ingress|NetworkPolicy)\.extensions /,
     now: '$1.networking.k8s.io ',
@@ -50,19 +51,19 @@ const rewordings: readonly Rewording[] = [
   {
     old: /(spec\.maxReplicas: )Invalid value: 0: must be greater than 0/g,
     now: '$1Required value: must be set and greater than 0',
-    reason: 'the least of autoscalers is told otherwise in 1.36',
+    reason: 'the HPA replica bound messages changed in 1.36',
   },
   {
     old: /(spec\.maxReplicas: Invalid value: -\d+: must be greater than )0/g,
     now: '$1or equal to 1',
-    reason: 'the least of autoscalers is told otherwise in 1.36',
+    reason: 'the HPA replica bound messages changed in 1.36',
   },
   {
     old: /(backend\.service\.name: Invalid value: "[^"]*": )a DNS-1035 label must consist of .*?\?'\)/g,
     now: "$1a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')",
     reason: 'names of Services may begin with a digit (KEP-5311)',
   },
-  { old: /scheme\.go:100"/g, now: 'scheme.go:111"', reason: 'a scheme is named by the line that makes it' },
+  { old: /scheme\.go:100"/g, now: 'scheme.go:111"', reason: "a scheme's name contains its source line number" },
   { old: /intstr\.IntOrString\{Type:0, IntVal:(-?\d+), StrVal:""\}/g, now: '$1', reason: 'values in messages are JSON since 1.31' },
   {
     old: /intstr\.IntOrString\{Type:1, IntVal:0, StrVal:("(?:[^"\\]|\\.)*")\}/g,
@@ -75,7 +76,7 @@ const rewordings: readonly Rewording[] = [
   {
     old: /\[(endpoints\[\d+\]\.addresses\[\d+\]: Invalid value: "[^"]*": )must be a valid IPv4 address, \1must be a valid IP address\]/g,
     now: '$1must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)',
-    reason: 'an address that is none has no family since 1.33',
+    reason: 'errors for invalid IP addresses omit the family since 1.33',
   },
   {
     old: /(labels|selector|matchLabels|nodeSelector|values\[\d+\]|operator): Invalid value: ("x+"): must be no more than 63 characters/g,
@@ -90,22 +91,22 @@ const rewordings: readonly Rewording[] = [
   {
     old: /must be a valid IP address, \(e\.g\. 10\.9\.8\.7 or 2001:db8::ffff\)|must be valid IP address|must be a valid IP address$/g,
     now: 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)',
-    reason: 'one text for all addresses since 1.33',
+    reason: 'all invalid IP addresses share one message since 1.33',
   },
   {
     old: /must be valid CIDR|not a valid CIDR|must be a valid CIDR$/g,
     now: 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
-    reason: 'one text for all networks since 1.33',
+    reason: 'all invalid CIDRs share one message since 1.33',
   },
   {
     old: /(spec\.podCIDRs\[0\]: Invalid value: )\[\]string\{("[^"]*")\}/g,
     now: '$1$2',
-    reason: 'the network is shown, not the list, since 1.33',
+    reason: 'errors show the invalid CIDR instead of the whole list since 1.33',
   },
   {
     old: /hostAliases\.(ip|hostnames): /g,
     now: (_all, name) => `hostAliases[0].${name === 'ip' ? 'ip' : 'hostnames[0]'}: `,
-    reason: 'the places of host aliases are told since 1.33',
+    reason: 'hostAliases errors include the index since 1.33',
   },
   {
     old: /`configMapKeyRef` or `secretKeyRef`/g,
@@ -120,7 +121,7 @@ const rewordings: readonly Rewording[] = [
   {
     old: /(`spec\.containers\[\*\]\.image`), (`spec\.initContainers\[\*\]\.image`), (`spec\.activeDeadlineSeconds`), (.*? \(only additions to existing tolerations\)) or /g,
     now: '$1,$2,$3,$4,',
-    reason: 'the list of what may change is joined otherwise since 1.28',
+    reason: 'the list of mutable Pod fields is formatted differently since 1.28',
   },
   {
     old: /"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce"(?!,)/g,
@@ -140,38 +141,38 @@ const rewordings: readonly Rewording[] = [
   {
     old: /may only be set when `type` is 'NodePort' or 'LoadBalancer'/g,
     now: 'may only be set for externally-accessible services',
-    reason: 'Services with external addresses have an external policy',
+    reason: 'externalTrafficPolicy applies to Services with external IPs',
   },
   {
     old: /LoadBalancerSourceRanges: Invalid value: "\[(.*?)\]": must be a list of IP ranges\. For example, 10\.240\.0\.0\/24,10\.250\.0\.0\/24 /g,
     now: 'LoadBalancerSourceRanges[0]: Invalid value: "$1": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
-    reason: 'one text for all networks since 1.33',
+    reason: 'all invalid CIDRs share one message since 1.33',
   },
   { old: /"Count"(,?) "FailJob"/g, now: '"Count"$1 "FailIndex"$1 "FailJob"', reason: 'FailIndex (KEP-3850)' },
   {
     old: /("x+"): file name too long/g,
     now: (_all, name) => `${name}: unknown time zone ${name.slice(1, -1)}`,
-    reason: 'names of time zones are judged before they are looked up since 1.27',
+    reason: 'time zone names are validated before lookup since 1.27',
   },
   {
     old: /'updateStrategy', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden/g,
     now: "'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden",
-    reason: 'the history of StatefulSets may be resized since 1.33',
+    reason: "a StatefulSet's revisionHistoryLimit is mutable since 1.33",
   },
   {
     old: /\[(spec\.attacher: Required value), spec\.attacher: Invalid value: "": (?:(?!'\), ).)*'\)\]/g,
     now: '$1',
-    reason: 'a driver without a name is called missing only, in 1.36',
+    reason: 'an empty driver name is reported only as Required in 1.36',
   },
   {
     old: /, spec\.(?:attacher|drivers\[\d+\]\.name): Invalid value: "": a lowercase RFC 1123 subdomain .*?\)\*'\)/g,
     now: '',
-    reason: 'a driver without a name is called missing only, in 1.36',
+    reason: 'an empty driver name is reported only as Required in 1.36',
   },
   {
     old: /Too long: must have at most (\d+) bytes/g,
     now: 'Too long: may not be more than $1 bytes',
-    reason: 'one text for lengths since 1.32',
+    reason: 'all length errors share one message since 1.32',
   },
   {
     old: /Required value: (?:(?:kind|name|scope|controller) is required|schemas are required|service name(?:space)? is required)/g,
@@ -190,54 +191,61 @@ const rows: readonly { readonly row: RegExp; readonly reason: string }[] = [
     row: /PersistentVolumeClaim\/pvc\/notobject:spec\.resources\.requests$/,
     reason: 'the resources of claims have a type of their own since 1.29',
   },
-  { row: /^create\/v1\/Pod\/pod\/bad:spec\.containers\.0\.env/, reason: 'names of variables are any printable text (KEP-4369)' },
+  {
+    row: /^create\/v1\/Pod\/pod\/bad:spec\.containers\.0\.env/,
+    reason: 'environment variable names may contain any printable character (KEP-4369)',
+  },
   {
     row: /nodeSelectorTerms\.0\.matchExpressions\.0\.values\.0$/,
     reason: 'values of required node affinity must be label values since 1.33',
   },
   { row: /topologySpreadConstraints\.0\.(minDomains|whenUnsatisfiable)$/, reason: 'minDomains of topology spread (KEP-3022)' },
-  { row: /topologySpreadConstraints\.0\.labelSelector/, reason: 'selectors of topology spread are judged since 1.27' },
+  { row: /topologySpreadConstraints\.0\.labelSelector/, reason: 'topology spread selectors are validated since 1.27' },
   {
     row: /^(create|update)\/apps\/v1\/StatefulSet\/sts\/.*(:spec|spec\.(template|volumeClaimTemplates|serviceName).*)$/,
-    reason: 'templates, claims and service names of StatefulSets are judged since 1.34',
+    reason: 'StatefulSet templates, claims and service names are validated since 1.34',
   },
   { row: /StatefulSet\/sts\/.*persistentVolumeClaimRetentionPolicy/, reason: 'retention of claims (KEP-1847)' },
-  { row: /StatefulSet\/sts\/long:metadata\.name$/, reason: 'names of StatefulSets are labels since 1.27' },
+  { row: /StatefulSet\/sts\/long:metadata\.name$/, reason: 'StatefulSet names must be DNS labels since 1.27' },
   { row: /unhealthyPodEvictionPolicy$/, reason: 'eviction of unhealthy Pods (KEP-3017)' },
   {
     row: /^update\/storage\.k8s\.io\/v1\/CSIDriver\/.*(podInfoOnMount|fsGroupPolicy|:spec)$/,
-    reason: 'more of a CSIDriver may change since 1.29',
+    reason: 'more CSIDriver fields are mutable since 1.29',
   },
   { row: /^update\/batch\/v1\/Job\/job\/delete:spec\.completions$/, reason: 'completions of indexed Jobs may change (KEP-3715)' },
   {
     row: /HorizontalPodAutoscaler\/hpa1?\/.*:spec(\.scaleTargetRef(\.apiVersion)?)?$/,
-    reason: 'targets of autoscalers name their group in 1.36',
+    reason: 'HPA targets must name their API group in 1.36',
   },
   {
     row: /^update\/apps\/v1\/DaemonSet\/ds\/.*(:spec|spec\.selector(\.matchLabels\.app)?)$/,
-    reason: 'the selector of a DaemonSet is judged before its template in 1.36',
+    reason: "a DaemonSet's selector is validated before its template in 1.36",
   },
   { row: /^update\/apps\/v1\/ControllerRevision\/cr\/delete:data$/, reason: 'only a new ControllerRevision must have data since 1.36' },
   {
     row: /^update\/storage\.k8s\.io\/v1\/(StorageClass\/sc\/.*:(provisioner|parameters.*|reclaimPolicy)|CSINode\/n9\/.*:spec\.drivers.*)$/,
-    reason: 'what may not change of classes and nodes is told as of other kinds in 1.36',
+    reason: 'classes and nodes use the common immutable-field message in 1.36',
   },
   {
     row: /^update\/batch\/v1\/Job\/job\/.*:spec\.template/,
-    reason: 'of the template of a suspended Job only the spec of its Pods is kept (KEP-5440)',
+    reason: "only the pod spec of a suspended Job's template is immutable (KEP-5440)",
   },
-  { row: /^misc\/66$/, reason: 'lists refuse a revision that is none as a bad request' },
-  { row: /StatefulSet\/sts\/.*:spec\.revisionHistoryLimit$/, reason: 'the history of StatefulSets may be resized since 1.33' },
+  { row: /^misc\/66$/, reason: 'a list with an invalid resourceVersion is a bad request' },
+  { row: /StatefulSet\/sts\/.*:spec\.revisionHistoryLimit$/, reason: "a StatefulSet's revisionHistoryLimit is mutable since 1.33" },
 ]
 
 /** Members of objects that 1.36 writes otherwise. */
 const members: readonly { readonly row: RegExp; readonly path: RegExp; readonly reason: string }[] = [
   { row: / Pod$/, path: /minDomains$/, reason: 'minDomains of topology spread (KEP-3022)' },
-  { row: / PersistentVolume$/, path: /^status\.lastPhaseTransitionTime$/, reason: 'the time of the last phase (KEP-3762)' },
+  {
+    row: / PersistentVolume$/,
+    path: /^status\.lastPhaseTransitionTime$/,
+    reason: 'PersistentVolumes have lastPhaseTransitionTime (KEP-3762)',
+  },
   { row: / StatefulSet$/, path: /persistentVolumeClaimRetentionPolicy$/, reason: 'retention of claims (KEP-1847)' },
   { row: / Job$/, path: /job-name$/, reason: 'generated labels of Jobs have a prefix since 1.27' },
-  { row: / Job$/, path: /^metadata\.annotations$/, reason: 'the annotation of tracking by finalizers is gone since 1.27' },
-  { row: / Job$/, path: /podFailurePolicy\.rules\.\d\.on/, reason: 'empty members of failure rules are left out since 1.27' },
+  { row: / Job$/, path: /^metadata\.annotations$/, reason: 'the Job tracking annotation was removed in 1.27' },
+  { row: / Job$/, path: /podFailurePolicy\.rules\.\d\.on/, reason: 'empty podFailurePolicy fields are omitted since 1.27' },
   { row: / Job$/, path: /manualSelector$|podReplacementPolicy$/, reason: 'defaults of Jobs since 1.29' },
   { row: / HorizontalPodAutoscaler$/, path: /^spec\.metrics/, reason: '1.26 stored v1, which puts the CPU last; 1.36 stores v2' },
   { row: / PodDisruptionBudget$/, path: /unhealthyPodEvictionPolicy$/, reason: 'eviction of unhealthy Pods (KEP-3017)' },

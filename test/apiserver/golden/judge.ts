@@ -4,8 +4,8 @@ import { levelled, sameValue } from './go-values.js'
 import type { Loose, Replayed } from './replay.js'
 
 export interface Verdict extends Replayed {
-  /** In how many things it was compared. */
-  readonly compared: number
+  /** The rule changed after 1.26, so the recording does not give the expected response. */
+  readonly unchecked?: true
   /** In what the answer is not the recorded one: 'status', 'reason', 'causes', 'message', 'body', 'columns'. Empty: it is the same. */
   readonly differs: readonly string[]
   /** Why, each a difference between 1.26 and 1.36. */
@@ -42,11 +42,10 @@ export function judge(replayed: Replayed): Verdict {
   } else if (area === 'table') same['columns'] = columnsOf(body) === columnsOf(row.response)
   else if (row.response) same['body'] = plain(body, area) === plain(row.response, area)
   const differs = Object.keys(same).filter((what) => !same[what])
-  const compared = Object.keys(same).length
-  if (differs.length === 0) return { ...replayed, compared, differs, reasons: [], wrong: undefined }
+  if (differs.length === 0) return { ...replayed, differs, reasons: [], wrong: undefined }
   const byRow = rowReasonOf(row.id)
-  if (byRow) return { ...replayed, compared, differs, reasons: [byRow], wrong: undefined }
-  return { ...replayed, compared, differs, ...(row.status >= 400 ? judgeError(replayed) : judgeObject(replayed, area)) }
+  if (byRow && status >= 200 && status < 500) return { ...replayed, differs, reasons: [byRow], unchecked: true, wrong: undefined }
+  return { ...replayed, differs, ...(row.status >= 400 ? judgeError(replayed) : judgeObject(replayed, area)) }
 }
 
 function judgeError({ row, status, body }: Replayed): Pick<Verdict, 'reasons' | 'wrong'> {
@@ -56,7 +55,7 @@ function judgeError({ row, status, body }: Replayed): Pick<Verdict, 'reasons' | 
   const values = theirs.values.map((value, i) => sameValue(value, ours.values[i] ?? ''))
   const sameValues = theirs.values.length === ours.values.length && values.every(Boolean)
   const toldOnce = causesOf(body) !== causesOf(row.response) && distinct(causesOf(body)) === distinct(causesOf(row.response))
-  if (toldOnce) reasons.push('what is wrong is told fewer times over since 1.36')
+  if (toldOnce) reasons.push('duplicate errors are reported once since 1.36')
   const sameCauses = causesOf(body) === causesOf(row.response) || reasons.length > 0
   if (status === row.status && body?.reason === row.response?.reason && sameCauses && theirs.text === ours.text && sameValues) {
     if (theirs.values.some((value, i) => value !== ours.values[i])) reasons.push('values in messages are JSON since 1.31')

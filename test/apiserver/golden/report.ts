@@ -1,68 +1,52 @@
-/** docs/reference/golden.md: how many recorded answers are the same, and why the others are not. */
-import { ours } from './differences.js'
+/** Renders docs/reference/golden.md. */
 import type { Verdict } from './judge.js'
 
-const head = `# Answers compared with upstream's
+const head = `# Responses compared with kube-apiserver
 
-3,500 requests were recorded with the answers of a kube-apiserver 1.26.5: objects of every kind created and changed with one
-thing wrong, patches, server-side apply, Tables, and the errors any client meets. Each is put to this API server and compared:
-status code, reason, the set of causes, the first line of the message, the whole object where it was recorded. Troupe serves
-1.36, so an answer may differ where 1.36 differs from 1.26, and nowhere else. \`test/apiserver/golden.test.ts\` holds this and
-makes this page.
+About 3,500 requests were recorded with the responses of kube-apiserver 1.26.5: creates and updates of every kind with one invalid
+field, patches, server-side apply, Tables and common client errors. \`test/apiserver/golden.test.ts\` replays them against Troupe and
+generates this page. It compares the status code, reason, causes, first line of the message and, where recorded, the object.
+
+Troupe serves 1.36, so each response is in one of four groups:
+
+- **Identical** to the recording.
+- **Adjusted**: it matches after applying a known change of wording, or excluding a field that changed since 1.26.
+- **Unchecked**: the validation rule changed since 1.26, so the expected response is unknown. The test only requires a status below 500.
+- **Wrong**: any other difference. It fails the test.
 `
+
+const groups = ['Identical', 'Adjusted', 'Unchecked', 'Wrong']
+
+function groupOf({ differs, unchecked, wrong }: Verdict): string {
+  if (wrong !== undefined) return 'Wrong'
+  if (unchecked) return 'Unchecked'
+  return differs.length === 0 ? 'Identical' : 'Adjusted'
+}
+
+const inGroup = (verdicts: readonly Verdict[], group: string): Verdict[] => verdicts.filter((verdict) => groupOf(verdict) === group)
 
 export function report(verdicts: readonly Verdict[]): string {
   const areas = groupsBy(verdicts, ({ row }) => [row.id.split('/')[0] ?? ''])
-  const reasons = groupsBy(
-    verdicts.filter(({ differs }) => differs.length > 0),
-    (verdict) => (verdict.wrong === undefined ? verdict.reasons : [`${ours}not explained`]),
-  )
-  const ordered = [...reasons].sort(([a, x], [b, y]) => y.length - x.length || (a < b ? -1 : 1))
-  const wrongs = ordered.filter(([reason]) => isOurs(reason))
   return `${[
     head,
-    '| area | requests | same | 1.36 answers otherwise | wrong here |',
-    '|---|---|---|---|---|',
-    ...[...areas, ['all', verdicts] as const].map(([area, list]) => {
-      const same = list.filter(({ differs }) => differs.length === 0).length
-      const wrong = list.filter((verdict) => verdict.wrong !== undefined || verdict.reasons.some(isOurs)).length
-      return `| ${area} | ${list.length} | ${same} | ${list.length - same - wrong} | ${wrong} |`
-    }),
-    '',
-    sharesText(verdicts),
-    '',
-    '## What 1.36 answers otherwise',
-    '',
-    'A request may be in several rows.',
-    '',
-    ...table(ordered.filter(([reason]) => !isOurs(reason))),
-    '',
-    '## What is wrong here',
-    '',
-    ...(wrongs.length > 0 ? table(wrongs) : ['Nothing that was recorded.']),
+    `| Area | Requests | ${groups.join(' | ')} |`,
+    '|---|---|---|---|---|---|',
+    ...[...areas, ['all', verdicts] as const].map(
+      ([area, list]) => `| ${area} | ${list.length} | ${groups.map((group) => inGroup(list, group).length).join(' | ')} |`,
+    ),
+    '\n## Adjusted\n\nA request can appear in several rows.\n',
+    ...table(inGroup(verdicts, 'Adjusted')),
+    '\n## Unchecked\n',
+    ...table(inGroup(verdicts, 'Unchecked')),
   ].join('\n')}\n`
 }
 
-/** Of all that was compared: codes, reasons, causes, messages, objects. */
-function sharesText(verdicts: readonly Verdict[]): string {
-  const sum = (of: readonly Verdict[], count: (verdict: Verdict) => number): number =>
-    of.reduce((total, verdict) => total + count(verdict), 0)
-  const all = sum(verdicts, ({ compared }) => compared)
-  const odd = sum(verdicts, ({ differs }) => differs.length)
-  const wrong = sum(
-    verdicts.filter((verdict) => verdict.wrong !== undefined || verdict.reasons.some(isOurs)),
-    ({ differs }) => differs.length,
-  )
-  const share = (count: number): string => `${((100 * count) / all).toFixed(1)} %`
-  return `That is ${all} comparisons: ${share(all - odd)} are the same as 1.26's, ${share(all - wrong)} are right.`
-}
-
-const isOurs = (reason: string): boolean => reason.startsWith(ours)
-
-const table = (rows: readonly (readonly [string, Verdict[]])[]): string[] => [
-  '| why | requests | of |',
+const table = (verdicts: readonly Verdict[]): string[] => [
+  '| Upstream change | Requests | Kinds |',
   '|---|---|---|',
-  ...rows.map(([reason, list]) => `| ${reason.replace(ours, '')} | ${list.length} | ${kindsOf(list)} |`),
+  ...[...groupsBy(verdicts, ({ reasons }) => reasons)]
+    .sort(([a, x], [b, y]) => y.length - x.length || (a < b ? -1 : 1))
+    .map(([reason, list]) => `| ${reason} | ${list.length} | ${kindsOf(list)} |`),
 ]
 
 function groupsBy(verdicts: readonly Verdict[], keysOf: (verdict: Verdict) => readonly string[]): Map<string, Verdict[]> {
