@@ -1,6 +1,6 @@
-/** What a cluster can be told of snapshots at an interval; scheduled-backups.ts makes them. */
+/** Options for periodic store snapshots. */
 export interface BackupOptions {
-  /** Where the snapshot files go; made when it is not there. */
+  /** Directory for the snapshot files; created if missing. */
   readonly directory: string
   /** Milliseconds between two snapshots. Default an hour. */
   readonly intervalMs?: number

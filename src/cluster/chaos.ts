@@ -115,7 +115,7 @@ export function createClusterChaos(stage: () => Stage | undefined, context: () =
   let injections: Injections | undefined
   const running = (): Stage => {
     const found = stage()
-    if (!found) throw new CodedError('NotRunning', 'Cannot cause chaos: the cluster does not run')
+    if (!found) throw new CodedError('NotRunning', 'Cannot inject faults: the cluster is not running')
     return found
   }
   return {
@@ -145,7 +145,7 @@ export function createClusterChaos(stage: () => Stage | undefined, context: () =
     },
     install: async () => {
       const [place, self] = [running(), context()]
-      if (!self) throw new CodedError('NotRunning', 'Cannot install the kinds of chaos: the cluster does not run')
+      if (!self) throw new CodedError('NotRunning', 'Cannot install the chaos CRDs: the cluster is not running')
       installed ??= installChaosKinds(self, place).then(() => startChaosController(self, place))
       await installed.catch((error: unknown) => {
         installed = undefined

@@ -31,9 +31,9 @@ export async function watchForLoss(
       return found(
         new CodedError(
           'StartFailed',
-          `Cannot start the store: ${lost.length} of ${replicas.length} replicas cannot use what is on their disks, and the others are no majority.\n` +
+          `Cannot start the store: ${lost.length} of ${replicas.length} replicas have unusable data, and the rest are not a majority.\n` +
             `${lost.map((one) => `  ${one}\n`).join('')}` +
-            `Nothing was changed. "troupe store snapshot save FILE --data-dir ${directory}" saves what the best of them holds; begin again with that.`,
+            `Nothing was changed. Run "troupe store snapshot save FILE --data-dir ${directory}" to save the most complete replica, then restore that snapshot.`,
         ),
       )
     }

@@ -24,20 +24,20 @@ export type StoreOptions = Pick<
   'name' | 'replicas' | 'host' | 'etcdPort' | 'dataDir' | 'raftProfile' | 'hangMs' | 'seed' | 'signal' | 'onLog'
 >
 
-/** A store that runs. */
+/** A running store. */
 export interface Store extends AsyncDisposable {
-  /** Where etcd's API is served, and what opens it. */
+  /** Endpoints and client certificate files for the etcd API. */
   readonly etcd: EtcdAccess
   readonly dataDir: string
   /** Kills a replica, as a crash would; its supervisor starts it again. Throws 'NoSuchActor'. Resolves when it is dead. */
   kill(name: string): Promise<void>
-  /** What is without a data directory of its own is removed. Idempotent. */
+  /** Stops the store and removes its data directory if that is temporary. Idempotent. */
   stop(): Promise<void>
 }
 
 const startTimeoutMs = 60_000
 
-/** Starts a store; every replica answers when it resolves. Rejects with a CodedError (ClusterErrorCode), having cleaned up. */
+/** Starts a store; resolves when every replica responds. Rejects with a CodedError (ClusterErrorCode), having cleaned up. */
 export async function createStore(options: StoreOptions = {}): Promise<Store> {
   const { signal } = options
   const run = new StoreRun()

@@ -9,9 +9,9 @@ import type { MemberStatus, ReplicaStatus, StoreProtocol } from '../store/protoc
 /** One replica, and how far it is behind. */
 export interface StoreReplica {
   readonly name: string
-  /** 'removed': it is no member, by somebody's wish; 'joining': it has lost its data and waits to be taken in; 'down': it does not answer. */
+  /** 'removed': removed on request; 'joining': it lost its data and is waiting to rejoin; 'down': it does not respond. */
   readonly health: 'healthy' | 'behind' | 'no leader' | 'joining' | 'removed' | 'down'
-  /** Entries of the log that it has not applied and that are known to be committed. */
+  /** Number of committed log entries that it has not applied. */
   readonly lag?: number
   readonly status?: ReplicaStatus
   /** Why it is not healthy. */
@@ -35,11 +35,11 @@ export interface ClusterStore {
   members(): Promise<readonly MemberStatus[]>
   /** Rejects with 'MemberRefused' and 'NoLeader'. */
   changeMember(action: 'add' | 'remove' | 'promote', name: string): Promise<void>
-  /** Gives the lead to the replica of this name, or to whoever is best. Resolves with who leads then. Rejects with 'InvalidRequest' and 'NoLeader'. */
+  /** Transfers leadership to the named replica, or chooses one. Resolves to the new leader. Rejects with 'InvalidRequest' and 'NoLeader'. */
   moveLeader(to?: string): Promise<string>
-  /** Everything that was acknowledged before, as the bytes of a snapshot file (docs/guides/backup.md). */
+  /** Streams a snapshot file that contains every acknowledged write (docs/guides/backup.md). */
   snapshot(): AsyncIterable<Uint8Array>
-  /** Makes the replicas' logs short. */
+  /** Reclaims disk space from the write-ahead logs. */
   defragment(): Promise<void>
 }
 
@@ -52,7 +52,7 @@ const passedOn: readonly string[] = ['NoLeader', 'ActorNotRunning', 'ActorDown']
 export function createClusterStore(context: () => Context | undefined, names: readonly string[]): ClusterStore {
   const ref = (name: string) => {
     const self = context()
-    if (!self) throw new CodedError('NotRunning', 'Cannot ask the store: the cluster does not run')
+    if (!self) throw new CodedError('NotRunning', 'Cannot reach the store: the cluster is not running')
     return self.actor<StoreProtocol>(name)
   }
 
@@ -116,7 +116,7 @@ export function createClusterStore(context: () => Context | undefined, names: re
       if (to !== undefined && target?.role !== 'voter')
         throw new CodedError(
           'InvalidRequest',
-          `Cannot move the lead to "${to}": it is no voter; there are ${members.map(({ name }) => name).join(', ')}`,
+          `Cannot transfer leadership to "${to}": it is not a voting member; members: ${members.map(({ name }) => name).join(', ')}`,
         )
       await anybody((name) => ref(name).call('transferLeadership', target ? { to: target.id } : {}))
       return (await status()).leader ?? ''

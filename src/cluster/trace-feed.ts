@@ -7,7 +7,7 @@ import type { ThreadHost } from '../kernel/thread/host.js'
 import type { TraceHeader, TraceRecord } from '../trace/event.js'
 import { createTraceRecorder } from '../trace/recorder.js'
 
-/** A recording that goes on while it is iterated, once. An actor's records come in order; trace/run.ts puts all in one. */
+/** A live recording that can be iterated once. Records are ordered per actor, not across actors. */
 export interface TraceRecording extends AsyncIterable<TraceRecord> {
   readonly header: TraceHeader
 }
@@ -75,7 +75,7 @@ function offer(reader: Reader, record: TraceRecord): void {
     return
   }
   if (reader.dropped > 0) {
-    const detail = `${reader.dropped} records were not kept: they were read too slowly`
+    const detail = `${reader.dropped} records were dropped because the reader was too slow`
     reader.queue.push({ at: record.at, actor: 'trace', incarnation: 0, slot: -1, kind: 'note', clock: [], detail })
     reader.dropped = 0
   }

@@ -58,8 +58,8 @@ t.test('the tables agree with the code that they speak of', async (t) => {
 
 t.test('docs/reference/flags.md is what the tables say', async (t) => {
   const page = new URL('../../../docs/reference/flags.md', import.meta.url)
-  if (process.env.TROUPE_REWRITE) writeFileSync(page, flagsPage())
-  t.equal(readFileSync(page, 'utf8'), flagsPage(), 'run with TROUPE_REWRITE=1 to write it anew')
+  if (process.env.UPDATE) writeFileSync(page, flagsPage())
+  t.equal(readFileSync(page, 'utf8'), flagsPage(), 'run with UPDATE=1 to write it anew')
   const text = readFileSync(new URL('../../../docs/reference/configuration.md', import.meta.url), 'utf8')
   for (const field of configFileFields) t.ok(text.includes(`\`${field}\``), `configuration.md tells of ${field}`)
 })
@@ -136,15 +136,15 @@ t.test('what cannot be is refused, in words that help', async (t) => {
       { kubeApiServer: { 'anonymus-auth': 'false' } as never },
       /kube-apiserver has no flag --anonymus-auth; did you mean --anonymous-auth\?/,
     ],
-    [{ kubeApiServer: { 'max-pods': '3' } as never }, /has no flag --max-pods; kubelet has one of that name/],
+    [{ kubeApiServer: { 'max-pods': '3' } as never }, /has no flag --max-pods; it is a flag of kubelet/],
     [
       { kubeApiServer: { 'etcd-servers': 'x' } as never },
-      /kube-apiserver's --etcd-servers has no meaning here: the store is replicas in the data directory, or an etcd/,
+      /kube-apiserver's --etcd-servers is not supported: the store is built in/,
     ],
     [{ kubeApiServer: { 'anonymous-auth': 'maybe' } as never }, /--anonymous-auth is "maybe", it must be true or false/],
     [
       { kubeApiServer: { 'storage-backend': 'etcd2' } as never },
-      /--storage-backend is "etcd2", here it can be etcd3 only: the store has its interface/,
+      /--storage-backend is "etcd2", but Troupe supports only etcd3: the store implements/,
     ],
     [{ kubeApiServer: { 'max-requests-inflight': -1 } }, /must be a whole number from 0/],
     [{ kubeApiServer: { 'request-timeout': '30' } }, /it must be a duration such as/],
@@ -159,32 +159,32 @@ t.test('what cannot be is refused, in words that help', async (t) => {
     ],
     [
       { kubeApiServer: { 'runtime-config': 'api/all=true' }, kubeScheduler: { 'feature-gates': 'DRADeviceTaintRules=true' } },
-      /sets DRADeviceTaintRules to true, which kube-apiserver's --feature-gates has to do as well/,
+      /sets DRADeviceTaintRules to true, so kube-apiserver's --feature-gates must set it too/,
     ],
     [
       { kubeApiServer: { 'runtime-config': 'api/all=true', 'feature-gates': 'WorkloadAwarePreemption=true' } },
       /sets WorkloadAwarePreemption to true, for which it has to set GangScheduling to true as well/,
     ],
-    [{ kubeApiServer: { 'runtime-config': 'v1=false' } }, /turns v1 off, which the cluster stands on/],
-    [{ kubeApiServer: { 'runtime-config': 'nonsense/v1=true' } }, /names nonsense\/v1, which is no API version/],
+    [{ kubeApiServer: { 'runtime-config': 'v1=false' } }, /turns v1 off, which the cluster requires/],
+    [{ kubeApiServer: { 'runtime-config': 'nonsense/v1=true' } }, /names nonsense\/v1, which is not an API version/],
     [{ kubeControllerManager: { 'unhealthy-zone-threshold': 1.5 } }, /must be a number from 0 to 1/],
     [
       { kubeControllerManager: { 'cluster-signing-cert-file': 'ca.crt' } },
       /cluster-signing-cert-file and --cluster-signing-key-file must be given/,
     ],
-    [{ kubeApiServer: { 'enable-admission-plugins': 'AlwaysPullImages' } }, /names AlwaysPullImages, which is not here/],
-    [{ kubeApiServer: { 'disable-admission-plugins': 'LimitRangr' } }, /no admission plugin; did you mean LimitRanger\?/],
+    [{ kubeApiServer: { 'enable-admission-plugins': 'AlwaysPullImages' } }, /names AlwaysPullImages, which is not supported/],
+    [{ kubeApiServer: { 'disable-admission-plugins': 'LimitRangr' } }, /not an admission plugin; did you mean LimitRanger\?/],
     [{ kubeApiServer: { 'oidc-issuer-url': 'https://x' } }, /must be given together/],
     [{ kubeApiServer: { 'oidc-groups-claim': 'g' } }, /--oidc-groups-claim needs --oidc-issuer-url/],
     [{ kubeApiServer: { 'audit-log-path': '-' } }, /needs --audit-policy-file/],
     [
       { kubeApiServer: { 'token-auth-file': join(directory, 'none') } },
-      /Cannot read ".*none", which kube-apiserver's --token-auth-file names: there is no such file/,
+      /Cannot read ".*none" \(kube-apiserver's --token-auth-file\): there is no such file/,
     ],
     [{ kubeApiServer: { 'client-ca-file': file('empty', '') } }, /it has no PEM block of a certificate/],
     [{ kubeApiServer: { 'tls-cert-file': 'x' } }, /must be given together/],
     [{ kubeApiServer: { 'service-cluster-ip-range': '10.0.0.1/16' } }, /must begin at the first address/],
-    [{ kubeControllerManager: { controllers: 'nonsense' } }, /names "nonsense", which is no controller/],
+    [{ kubeControllerManager: { controllers: 'nonsense' } }, /names "nonsense", which is not a controller/],
     [{ kubelet: { 'register-with-taints': 'a=b:Never' } }, /has the effect "Never"/],
     [{ kubelet: { 'node-labels': 'kubernetes.io/mine=1' } }, /cannot be set by kubelets/],
     [
@@ -193,13 +193,13 @@ t.test('what cannot be is refused, in words that help', async (t) => {
           config: file('sched.yaml', 'kind: KubeSchedulerConfiguration\napiVersion: kubescheduler.config.k8s.io/v1\nnope: 1\n'),
         },
       },
-      /there is no field "nope"/,
+      /unknown field "nope"/,
     ],
-    [{ disable: ['schedular'] }, /names "schedular", which is no actor of this cluster; did you mean scheduler\?/],
+    [{ disable: ['schedular'] }, /names "schedular", which is not an actor of this cluster; did you mean scheduler\?/],
   ]
   for (const [given, message] of refused) t.throws(() => settings(given), { message }, JSON.stringify(given))
   t.throws(() => settings({ kubeApiServer: { 'service-cluster-ip-range': '10.0.0.0/16' } }, false), {
-    message: /where containers are processes/,
+    message: /the process runtime needs a Service range/,
   })
   await t.rejects(createCluster({ kubeApiServer: { 'bind-address': 'nowhere' } }), { code: 'InvalidOption' })
 })
@@ -216,7 +216,7 @@ t.test('files say where they are wrong', async (t) => {
     code: 'FileUnusable',
     message: /rules\[0\]\.level: it is "Some", it must be one of None, Metadata/,
   })
-  t.throws(policy('rules: []'), { message: /rules: a policy has at least one rule/ })
+  t.throws(policy('rules: []'), { message: /rules: a policy needs at least one rule/ })
   t.throws(policy('rules: [{level: None, nonResourceURLs: [/a*b]}]'), { message: /nonResourceURLs\[0\]: .* must be the final character/ })
   t.throws(policy('rules: [{level: None, nonResourceURLs: [/a], namespaces: [x]}]'), { message: /cannot apply to both/ })
   const plugins = (text: string) => () =>
@@ -229,7 +229,7 @@ t.test('files say where they are wrong', async (t) => {
       },
     })
   t.throws(plugins('[{name: ResourceQuota, configuration: {}}]'), {
-    message: /plugins\[0\]\.name: "ResourceQuota" takes no configuration here/,
+    message: /plugins\[0\]\.name: "ResourceQuota" is not configurable/,
   })
   const standards = 'apiVersion: pod-security.admission.config.k8s.io/v1\nkind: PodSecurityConfiguration\n'
   file('levels.yaml', `${standards}defaults: {enforce: strict}`)
@@ -251,7 +251,7 @@ t.test('files say where they are wrong', async (t) => {
     message: /secret: it has 3 bytes, it must have 16, 24 or 32/,
   })
   t.throws(keys('resources: [{resources: [secrets], providers: [{kms: {name: x}}]}]'), {
-    message: /key management services are not asked here/,
+    message: /KMS providers are not supported/,
   })
   t.throws(keys('resources: [{resources: [Secrets], providers: [{identity: {}}]}]'), { message: /in lower case/ })
   t.same(readTokenFile('f', 'abc,"Doe, Jane",7,"a,b"\n\ndef,joe,8\n'), [
@@ -259,7 +259,7 @@ t.test('files say where they are wrong', async (t) => {
     { token: 'def', user: { name: 'joe', uid: '8', groups: [] } },
   ])
   t.throws(() => readTokenFile('f', 'abc,joe'), { message: /line 1: token file must have at least 3 columns/ })
-  t.throws(() => readConfigFile('c.yaml', 'nodes: 1\nnode: 2\n'), { message: /there is no field "node"/ })
+  t.throws(() => readConfigFile('c.yaml', 'nodes: 1\nnode: 2\n'), { message: /unknown field "node"/ })
   t.throws(() => readConfigFile('c.yaml', 'nodes: many\n'), { message: /nodes: it must be a whole number/ })
   t.throws(() => readConfigFile('c.yaml', 'nodes: 1\nnodes: 2\n'), { code: 'FileUnusable' })
   const config = readConfigFile('c.yaml', 'nodes: 0\nkubeApiServer: {anonymous-auth: false, event-ttl: 5m}\ndisable: [scheduler]\n')
@@ -420,9 +420,9 @@ t.test('the command line and its file', async (t) => {
   const refused: [string[], number, RegExp][] = [
     [['--kube-apiserver-arg', 'nonsense=1'], 2, /kube-apiserver has no flag --nonsense/],
     [['--kubelet-arg', 'max-pods=many'], 2, /kubelet's --max-pods is "many"/],
-    [['--disable', 'everything'], 2, /which is no actor of this cluster/],
+    [['--disable', 'everything'], 2, /which is not an actor of this cluster/],
     [['--config', join(directory, 'none.yaml')], 8, /there is no such file/],
-    [['--config', file('bad.yaml', 'nodes: 1\nnope: 2\n')], 8, /there is no field "nope"/],
+    [['--config', file('bad.yaml', 'nodes: 1\nnope: 2\n')], 8, /unknown field "nope"/],
     [['--kube-apiserver-arg', `token-auth-file=${file('bad-tokens', 'a,b')}`], 8, /line 1: token file must have at least 3 columns/],
   ]
   for (const [args, code, stderr] of refused) t.match(await up(...args), { code, stdout: /^$/, stderr }, args.join(' '))

@@ -93,7 +93,7 @@ t.test('what is wrong with one is said in full', async (t) => {
     [one({ claimValidationRules: [{ expression: 'claims.sub' }] }), 'Invalid value: "claims.sub": must evaluate to bool'],
     [one({ userValidationRules: [{ expression: 'user.name == ""' }] }), "undefined field 'name'"],
     [{ anonymous: { enabled: false, conditions: [{ path: '/x' }] } }, 'enabled should be set to true when conditions are defined'],
-    [one({ issuers: [] }), 'jwt[0]: there is no field "issuers"'],
+    [one({ issuers: [] }), 'jwt[0]: unknown field "issuers"'],
   ]
   for (const [configuration, text] of wrong) {
     let message = ''

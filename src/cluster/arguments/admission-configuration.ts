@@ -20,8 +20,10 @@ export function readAdmissionConfiguration(
     const at = place.field('plugins').item(i)
     const { name, path, configuration } = asFields(plugin, at, ['name', 'path', 'configuration'])
     if (name !== 'PodSecurity')
-      at.field('name').fail(`${JSON.stringify(name)} ${pluginsHere.includes(String(name)) ? 'takes no configuration here' : 'is not here'}`)
-    if (podSecurity) at.field('name').fail('PodSecurity is there twice')
+      at.field('name').fail(
+        `${JSON.stringify(name)} ${pluginsHere.includes(String(name)) ? 'is not configurable in Troupe' : 'is not supported'}`,
+      )
+    if (podSecurity) at.field('name').fail('PodSecurity is listed twice')
     if (path) {
       const other = beside(file, asText(path, at.field('path')))
       podSecurity = readPodSecurity(readDocument(other, readFile(other)), new Place(other))

@@ -57,10 +57,10 @@ export function admissionPluginsOff(enabled: readonly string[], disabled: readon
     for (const name of names) {
       if (pluginsHere.includes(name) || pluginsElsewhere.includes(name)) continue
       const near = nearest(name, [...pluginsHere, ...pluginsElsewhere])
-      refuse(flag, `${flag} names ${name}, which is no admission plugin${near ? `; did you mean ${near}?` : ''}`)
+      refuse(flag, `${flag} names ${name}, which is not an admission plugin${near ? `; did you mean ${near}?` : ''}`)
     }
   const absent = enabled.find((name) => !pluginsHere.includes(name))
-  if (absent) refuse('enable-admission-plugins', `kube-apiserver's --enable-admission-plugins names ${absent}, which is not here`)
+  if (absent) refuse('enable-admission-plugins', `kube-apiserver's --enable-admission-plugins names ${absent}, which is not supported`)
   const both = enabled.find((name) => disabled.includes(name))
   if (both) refuse('enable-admission-plugins', `${both} in enable-admission-plugins and disable-admission-plugins overlapped`)
   return disabled.filter((name) => pluginsHere.includes(name))

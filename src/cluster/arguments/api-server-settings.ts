@@ -153,7 +153,7 @@ function checkRange(range: string, simulated: boolean): string {
   if (number % 2 ** (32 - size) !== 0 || !address.endsWith('.0'))
     refuse(flag, `${flag} is "${range}", it must begin at the first address of the range, which ends in .0`)
   if (!simulated && !address.startsWith('127.'))
-    refuse(flag, `${flag} is "${range}": where containers are processes Services live on this machine's loopback, 127.0.0.0/8`)
+    refuse(flag, `${flag} is "${range}": the process runtime needs a Service range within the loopback network, 127.0.0.0/8`)
   return range
 }
 

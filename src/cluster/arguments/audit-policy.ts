@@ -22,7 +22,7 @@ export function readAuditPolicy(file: string, text: string): AuditPolicy {
   const place = new Place(file)
   asFields(fields, place, ['apiVersion', 'kind', 'metadata', 'rules', 'omitStages', 'omitManagedFields'])
   const rules = asList(fields.rules, place.field('rules')).map((rule, i) => readRule(rule, place.field('rules').item(i)))
-  if (rules.length === 0) place.field('rules').fail('a policy has at least one rule')
+  if (rules.length === 0) place.field('rules').fail('a policy needs at least one rule')
   return {
     rules,
     omitStages: asTexts(fields.omitStages, place.field('omitStages'), stages) as AuditStage[],

@@ -17,10 +17,7 @@ export function auditSettings(values: KubeApiServerValues, read: ReadFile): Audi
   if (given === undefined) return undefined
   if (policy === undefined) return refuse(given, `${flagOf(given)} needs --audit-policy-file: without a policy nothing is recorded`)
   if (log === undefined && webhook === undefined)
-    return refuse(
-      'audit-policy-file',
-      `${flagOf('audit-policy-file')} needs --audit-log-path or --audit-webhook-config-file: events go nowhere`,
-    )
+    return refuse('audit-policy-file', `${flagOf('audit-policy-file')} needs --audit-log-path or --audit-webhook-config-file`)
   const part = (kind: 'log' | 'webhook', path: string | undefined): void => {
     const alone = Object.keys(values).find((name) => name.startsWith(`audit-${kind}-`))
     if (path === undefined && alone) refuse(alone, `${flagOf(alone)} needs --audit-${kind === 'log' ? 'log-path' : 'webhook-config-file'}`)

@@ -59,7 +59,7 @@ function readIssuer(value: unknown, place: Place): JwtIssuer {
   const known = ['url', 'discoveryURL', 'certificateAuthority', 'audienceMatchPolicy', 'egressSelectorType'] as const
   const { audiences, ...others } = asFields(value ?? {}, place, [...known, 'audiences'])
   const { url = '', egressSelectorType, ...more } = texts(others, place, known)
-  if (egressSelectorType) place.field('egressSelectorType').fail('there is no egress selector here')
+  if (egressSelectorType) place.field('egressSelectorType').fail('egress selectors are not supported')
   return { url, ...more, audiences: asTexts(audiences, place.field('audiences')) }
 }
 

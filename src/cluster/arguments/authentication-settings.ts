@@ -42,7 +42,7 @@ export function authenticationSettings(values: KubeApiServerValues, read: ReadFi
   const frontProxy = frontProxySettings(values, file('requestheader-client-ca-file', 'CERTIFICATE'))
   const [certificate, key] = [file('proxy-client-cert-file', 'CERTIFICATE'), file('proxy-client-key-file', 'KEY')]
   if ((certificate === undefined) !== (key === undefined))
-    refuse('proxy-client-cert-file', `${flagOf('proxy-client-cert-file')} and --proxy-client-key-file need each other`)
+    refuse('proxy-client-cert-file', `${flagOf('proxy-client-cert-file')} and --proxy-client-key-file must be given together`)
   const webhook = tokenWebhook(values, read)
   const keys = values['service-account-key-file']?.map((path) =>
     checkPem(flagOf('service-account-key-file'), path, read(flagOf('service-account-key-file'), path), 'KEY'),
@@ -51,7 +51,7 @@ export function authenticationSettings(values: KubeApiServerValues, read: ReadFi
   if (values['anonymous-auth'] === true && everybodyMay)
     refuse(
       'anonymous-auth',
-      'kube-apiserver lets nobody in anonymously when everybody may everything: --anonymous-auth=true and --authorization-mode=AlwaysAllow exclude each other',
+      "kube-apiserver's --anonymous-auth=true and --authorization-mode=AlwaysAllow cannot be used together: anyone would have full access",
     )
   const anonymous = configured?.anonymous ?? (everybodyMay ? false : values['anonymous-auth'])
   return {

@@ -39,7 +39,7 @@ export function readAuthorizationConfiguration(
   return authorizers.map((one, i) => {
     const { type, name, webhook } = asFields(one, at.item(i), ['type', 'name', 'webhook'])
     const called = asText(name, at.item(i).field('name'))
-    if (called === '' || names.has(called)) at.item(i).field('name').fail(`"${called}" must not be empty, nor another authorizer's`)
+    if (called === '' || names.has(called)) at.item(i).field('name').fail(`"${called}" must be non-empty and unique among the authorizers`)
     names.add(called)
     const known = oneOf(type, types, at.item(i).field('type'))
     if (known === 'Webhook')
@@ -80,7 +80,7 @@ function readConditions(value: unknown, place: Place): readonly string[] {
   return asList(value, place).map((one, i, all) => {
     const at = place.item(i).field('expression')
     const expression = asText(asFields(one, place.item(i), ['expression']).expression, at)
-    if (all.findIndex((other) => (other as Fields).expression === expression) < i) at.fail('it is there twice')
+    if (all.findIndex((other) => (other as Fields).expression === expression) < i) at.fail('it is listed twice')
     const problem = accessCondition(expression)
     return typeof problem === 'string' ? at.fail(problem) : expression
   })
@@ -88,7 +88,7 @@ function readConditions(value: unknown, place: Place): readonly string[] {
 
 function readConnection(value: unknown, place: Place, readFile: (path: string) => string): AccessWebhookSettings['endpoint'] {
   const { type, kubeConfigFile } = asFields(value, place, ['type', 'kubeConfigFile'])
-  if (type === 'InClusterConfig') place.field('type').fail('the API server is no pod: name a kubeconfig, with type KubeConfigFile')
+  if (type === 'InClusterConfig') place.field('type').fail('the API server does not run in a pod: use type KubeConfigFile')
   oneOf(type, ['KubeConfigFile'], place.field('type'))
   const path = asText(kubeConfigFile, place.field('kubeConfigFile'))
   if (!path.startsWith('/')) place.field('kubeConfigFile').fail(`"${path}" must be an absolute path`)

@@ -25,7 +25,7 @@ export function authorizationSettings(values: KubeApiServerValues, read: ReadFil
   const aboutWebhook = ofWebhook.find((name) => values[name] !== undefined)
   if (config !== undefined) {
     const other = modes ? 'authorization-mode' : aboutWebhook
-    if (other) refuse('authorization-config', `${flagOf('authorization-config')} and --${other} exclude each other`)
+    if (other) refuse('authorization-config', `${flagOf('authorization-config')} and --${other} cannot be used together`)
     const flag = flagOf('authorization-config')
     return checkAuthorizers(
       flag,
@@ -66,6 +66,6 @@ function checkAuthorizers(flag: string, authorizers: readonly AuthorizerSettings
   if (twice) refuse(flag, `${flag} has mode ${twice} twice`)
   // Without them, or somebody else who says yes, the cluster's own controllers and kubelets could do nothing.
   if (!(types.includes('RBAC') && types.includes('Node')) && !types.includes('AlwaysAllow') && !types.includes('Webhook'))
-    refuse(flag, `${flag} needs Node and RBAC, or AlwaysAllow, or a Webhook: the cluster's own users have their rights from them`)
+    refuse(flag, `${flag} needs Node and RBAC, or AlwaysAllow, or a Webhook, to authorize the cluster's own components`)
   return authorizers
 }

@@ -37,6 +37,6 @@ export function chooseActors(disabled: readonly string[], chosen: readonly strin
 function controllerNamed(flag: string, name: string, known: readonly string[], others: readonly string[]): string {
   if (known.includes(name)) return name
   const near = nearest(name, [...known, ...others])
-  const there = near ? `did you mean ${near}?` : `there are ${[...others, ...known].join(', ')}`
-  return refuse(flag, `${flag} names "${name}", which is no ${others.length > 0 ? 'actor' : 'controller'} of this cluster; ${there}`)
+  const there = near ? `did you mean ${near}?` : `valid names: ${[...others, ...known].join(', ')}`
+  return refuse(flag, `${flag} names "${name}", which is not ${others.length > 0 ? 'an actor' : 'a controller'} of this cluster; ${there}`)
 }

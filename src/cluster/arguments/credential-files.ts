@@ -16,7 +16,7 @@ export function readTokenFile(file: string, text: string): StaticToken[] {
     if (cells.length < 3) return at(`token file must have at least 3 columns (token, user name, user uid), found ${cells.length}`)
     const [token = '', name = '', uid = '', groups = ''] = cells
     if (token === '') return at('the token is empty')
-    if (tokens.some((one) => one.token === token)) return at('the token is there already')
+    if (tokens.some((one) => one.token === token)) return at('duplicate token')
     tokens.push({ token, user: { name, ...(uid === '' ? {} : { uid }), groups: groups.split(',').filter((group) => group !== '') } })
   }
   return tokens
@@ -45,7 +45,7 @@ export function readRemote(file: string, text: string, readFile: (path: string) 
   const cluster = named(config, 'clusters', 'cluster', context.cluster, place)
   const user = context.user === undefined || context.user === '' ? {} : named(config, 'users', 'user', context.user, place)
   const url = asText(cluster.server, place.field('clusters').field('server'))
-  if (!/^https?:\/\//.test(url)) place.field('clusters').field('server').fail(`"${url}" is no URL`)
+  if (!/^https?:\/\//.test(url)) place.field('clusters').field('server').fail(`"${url}" is not a URL`)
   const pem = (of: Fields, name: string): string | undefined => {
     const data = of[`${name}-data`]
     if (typeof data === 'string' && data !== '') return atob(data)
@@ -54,7 +54,7 @@ export function readRemote(file: string, text: string, readFile: (path: string) 
   }
   const optional = (name: string, value: unknown) => (typeof value === 'string' && value !== '' ? { [name]: value } : {})
   for (const name of ['exec', 'auth-provider', 'username', 'tokenFile'])
-    if (user[name] !== undefined) place.field('users').fail(`"${name}" is not read: use a certificate or a token`)
+    if (user[name] !== undefined) place.field('users').fail(`"${name}" is not supported: use a certificate or a token`)
   return {
     url,
     ...optional('ca', pem(cluster, 'certificate-authority')),
@@ -69,7 +69,7 @@ export function readRemote(file: string, text: string, readFile: (path: string) 
 function named(config: Fields, list: string, of: string, name: unknown, place: Place): Fields {
   const at = place.field(list)
   const found = asList(config[list], at).find((one, i) => asFields(one, at.item(i)).name === name) as Fields | undefined
-  if (!found) return at.fail(`there is none of name ${JSON.stringify(name)}`)
+  if (!found) return at.fail(`no entry is named ${JSON.stringify(name)}`)
   return asFields(found[of], at.field(of))
 }
 

@@ -64,7 +64,7 @@ export function readDocument(
 export function asFields(value: unknown, place: Place, known?: readonly string[]): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) place.fail('it must be an object')
   const unknown = known && Object.keys(value as object).find((name) => !known.includes(name))
-  if (unknown !== undefined) place.fail(`there is no field "${unknown}"; there are ${known?.join(', ')}`)
+  if (unknown !== undefined) place.fail(`unknown field "${unknown}"; valid fields: ${known?.join(', ')}`)
   return value as Fields
 }
 
@@ -75,7 +75,7 @@ export function asList(value: unknown, place: Place): readonly unknown[] {
 }
 
 export function asText(value: unknown, place: Place): string {
-  if (typeof value !== 'string') place.fail('it must be a text')
+  if (typeof value !== 'string') place.fail('it must be a string')
   return value as string
 }
 
@@ -93,6 +93,6 @@ export function asBoolean(value: unknown, place: Place): boolean {
 }
 
 export function asInteger(value: unknown, place: Place, min = 0): number {
-  if (typeof value !== 'number' || !Number.isInteger(value) || value < min) place.fail(`it must be a whole number from ${min} on`)
+  if (typeof value !== 'number' || !Number.isInteger(value) || value < min) place.fail(`it must be a whole number of at least ${min}`)
   return value as number
 }

@@ -41,7 +41,7 @@ function readProvider(value: unknown, place: Place): EncryptionProvider {
   const fields = asFields(value, place, providerNames)
   const [name, ...more] = Object.keys(fields)
   if (name === undefined || more.length > 0) place.fail(`it must have exactly one of ${providerNames.join(', ')}`)
-  if (name === 'kms') place.field('kms').fail('key management services are not asked here: use aesgcm, aescbc, secretbox or identity')
+  if (name === 'kms') place.field('kms').fail('KMS providers are not supported: use aesgcm, aescbc, secretbox or identity')
   if (name === 'identity') {
     asFields(fields.identity, place.field('identity'), [])
     return { type: 'identity' }

@@ -89,18 +89,18 @@ export function component<A extends Readonly<Record<string, ActingFlag>>>(
 /** Flags that every component has for its log, its metrics and its process. */
 export const ofEveryProcess: readonly (readonly [string, string])[] = [
   [
-    'an actor has no log of its own: `troupe up --verbose` and the option onLog show all of them',
+    'actors share one log; read it with `troupe up --verbose` or the onLog option',
     'v vmodule log-flush-frequency logging-format log-json-info-buffer-size log-json-split-stream log-text-info-buffer-size log-text-split-stream',
   ],
-  ['this program has one version, which `troupe --version` tells', 'version help'],
-  ['every metric there is, is shown', 'show-hidden-metrics-for-version disabled-metrics allow-metric-labels allow-metric-labels-manifest'],
+  ['use `troupe --version` or `troupe --help`', 'version help'],
+  ['all metrics are always exposed', 'show-hidden-metrics-for-version disabled-metrics allow-metric-labels allow-metric-labels-manifest'],
   ["there is no Go runtime to profile: use Node's --cpu-prof", 'profiling contention-profiling'],
 ]
 
 /** Flags by which upstream's components reach the API. */
 export const ofEveryClient: readonly (readonly [string, string])[] = [
   [
-    'components reach the API server by messages, under their own users: there is no connection to configure',
+    'components reach the API server through actor messages, so there is no client connection to configure',
     'kubeconfig master kube-api-qps kube-api-burst kube-api-content-type',
   ],
 ]
@@ -108,11 +108,11 @@ export const ofEveryClient: readonly (readonly [string, string])[] = [
 /** Flags of the small servers that upstream's components run for health and metrics. */
 export const ofEveryServer: readonly (readonly [string, string])[] = [
   [
-    'only the API server listens: the others are seen with `troupe ps`',
+    'only the API server listens on a port; inspect other components with `troupe ps`',
     'bind-address secure-port permit-address-sharing permit-port-sharing tls-cert-file tls-private-key-file tls-cipher-suites tls-min-version tls-sni-cert-key cert-dir http2-max-streams-per-connection client-ca-file authentication-kubeconfig authentication-skip-lookup authentication-token-webhook-cache-ttl authentication-tolerate-lookup-failure authorization-always-allow-paths authorization-kubeconfig authorization-webhook-cache-authorized-ttl authorization-webhook-cache-unauthorized-ttl requestheader-allowed-names requestheader-client-ca-file requestheader-extra-headers-prefix requestheader-group-headers requestheader-uid-headers requestheader-username-headers disable-http2-serving',
   ],
   [
-    'there is one of it, which its supervisor starts again when it dies',
+    'there is no leader election: one instance runs, and its supervisor restarts it',
     'leader-elect-lease-duration leader-elect-renew-deadline leader-elect-resource-lock leader-elect-resource-name leader-elect-resource-namespace leader-elect-retry-period leader-migration-config enable-leader-migration',
   ],
 ]

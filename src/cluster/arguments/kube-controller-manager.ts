@@ -4,12 +4,12 @@ import { type ActingFlag, type ArgumentsOf, act, component, ofEveryClient, ofEve
 /** A CA's certificate and key, for all signers or for one. */
 const signingFiles = <N extends string>(name: N, whose: string) =>
   ({
-    [`${name}-cert-file`]: act('file', "the cluster's own", `PEM of the CA that ${whose} with.`),
-    [`${name}-key-file`]: act('file', "the cluster's own", 'PEM of its key.'),
+    [`${name}-cert-file`]: act('file', "the cluster's own", `CA certificate (PEM) that ${whose} with.`),
+    [`${name}-key-file`]: act('file', "the cluster's own", 'Private key (PEM) of the matching CA certificate.'),
   }) as Record<`${N}-cert-file` | `${N}-key-file`, ActingFlag<'file'>>
 
 const signing = {
-  'cluster-signing-duration': act('duration', '8760h0m0s', 'How long certificates that are asked for are good at most.'),
+  'cluster-signing-duration': act('duration', '8760h0m0s', 'Maximum lifetime of signed certificates.'),
   ...signingFiles('cluster-signing', 'all certificates are signed'),
   ...signingFiles('cluster-signing-kube-apiserver-client', "users' certificates are signed"),
   ...signingFiles('cluster-signing-kubelet-client', "kubelets' client certificates are signed"),
@@ -21,30 +21,30 @@ const scaling = {
   'horizontal-pod-autoscaler-cpu-initialization-period': act(
     'duration',
     '5m0s',
-    "For how long a starting Pod's processor time may be left out.",
+    'Time after a Pod starts during which its CPU samples may be skipped.',
   ),
   'horizontal-pod-autoscaler-downscale-stabilization': act(
     'duration',
     '5m0s',
-    'How long back the highest proposal counts when a target shrinks.',
+    'Window in which the highest recommendation limits scaling down.',
   ),
   'horizontal-pod-autoscaler-initial-readiness-delay': act(
     'duration',
     '30s',
-    'How long after its start a Pod that is not ready is only starting.',
+    'Time after a Pod starts during which being unready counts as starting up.',
   ),
-  'horizontal-pod-autoscaler-sync-period': act('duration', '15s', 'How often targets are looked at.'),
-  'horizontal-pod-autoscaler-tolerance': act('number', '0.1', 'How far a metric may be from its target before anything is done.'),
+  'horizontal-pod-autoscaler-sync-period': act('duration', '15s', 'Interval between autoscaler evaluations.'),
+  'horizontal-pod-autoscaler-tolerance': act('number', '0.1', 'Minimum relative deviation from the target that causes scaling.'),
 } as const
 
 const eviction = {
-  'large-cluster-size-threshold': act('integer', '50', 'Nodes up to which a zone is small: an unhealthy one keeps its Pods.'),
-  'node-eviction-rate': act('number', '0.1', 'Nodes a second whose Pods are driven away, in a healthy zone.'),
-  'secondary-node-eviction-rate': act('number', '0.01', 'The same in an unhealthy zone that is large.'),
-  'unhealthy-zone-threshold': act('number', '0.55', 'The part of its nodes that must be not ready for a zone to be unhealthy.', { max: 1 }),
+  'large-cluster-size-threshold': act('integer', '50', 'Pods are not evicted from an unhealthy zone with at most this many nodes.'),
+  'node-eviction-rate': act('number', '0.1', 'Nodes per second from which Pods are evicted in a healthy zone.'),
+  'secondary-node-eviction-rate': act('number', '0.01', 'Nodes per second from which Pods are evicted in a large unhealthy zone.'),
+  'unhealthy-zone-threshold': act('number', '0.55', 'Fraction of NotReady nodes at which a zone is unhealthy.', { max: 1 }),
 } as const
 
-const syncs = (standard: string, controller: string) => act('integer', standard, `Reconciles at once of ${controller}.`, { min: 1 })
+const syncs = (standard: string, controller: string) => act('integer', standard, `Concurrent reconciles in ${controller}.`, { min: 1 })
 
 /** Flag to the controller whose workers it counts, by its actor's name. */
 export const workersOf = {
@@ -94,24 +94,24 @@ export const kubeControllerManager = component(
     'concurrent-ttl-after-finished-syncs': syncs('5', workersOf['concurrent-ttl-after-finished-syncs']),
     'concurrent-validating-admission-policy-status-syncs': syncs('5', workersOf['concurrent-validating-admission-policy-status-syncs']),
     'mirroring-concurrent-service-endpoint-syncs': syncs('5', workersOf['mirroring-concurrent-service-endpoint-syncs']),
-    controllers: act('list', '*', "Controllers to have: 'NAME', all that are on with '*', all but one with '-NAME'."),
-    'feature-gates': act('map', '', 'Gates may be set to what they are; see the list below.'),
+    controllers: act('list', '*', "Controllers to run: '*' for the defaults, 'NAME' to enable one, '-NAME' to disable one."),
+    'feature-gates': act('map', '', 'See Feature gates below.'),
     'legacy-service-account-token-clean-up-period': act(
       'duration',
       '8760h0m0s',
-      'How long a token that was made by itself may be unused before it goes.',
+      'How long an auto-generated legacy token may be unused before it is cleaned up.',
     ),
-    'max-endpoints-per-slice': act('integer', '100', 'Endpoints that one EndpointSlice has at most.', { min: 1, max: 1000 }),
-    'node-monitor-grace-period': act('duration', '50s', 'How long a node may be silent before it is Unknown.'),
-    'node-monitor-period': act('duration', '5s', 'How often nodes are looked at.'),
-    'node-startup-grace-period': act('duration', '1m0s', 'The same grace for a node that has never given a sign of life.'),
-    'root-ca-file': act('file', "the cluster's own", 'PEM that pods are to trust: kube-root-ca.crt in every namespace.'),
-    'terminated-pod-gc-threshold': act('integer', '12500', 'How many ended Pods may stay before the oldest go; 0: all of them.'),
+    'max-endpoints-per-slice': act('integer', '100', 'Maximum endpoints per EndpointSlice.', { min: 1, max: 1000 }),
+    'node-monitor-grace-period': act('duration', '50s', 'Time without a heartbeat after which a node is marked Unknown.'),
+    'node-monitor-period': act('duration', '5s', 'Interval between node health checks.'),
+    'node-startup-grace-period': act('duration', '1m0s', 'Time a new node has to send its first heartbeat.'),
+    'root-ca-file': act('file', "the cluster's own", 'CA bundle (PEM) published as kube-root-ca.crt in every namespace.'),
+    'terminated-pod-gc-threshold': act('integer', '12500', 'Number of terminated Pods to keep before deleting the oldest; 0 keeps all.'),
   },
   {
     'allocate-node-cidrs': { value: 'false', because: "every node's range is decided when the cluster starts" },
     'enable-garbage-collector': { value: 'true', because: 'leave the controller out with --disable garbage-collector-controller' },
-    'leader-elect': { value: 'false', because: 'there is one of it, which its supervisor starts again when it dies' },
+    'leader-elect': { value: 'false', because: 'there is no leader election: one instance runs, and its supervisor restarts it' },
     'use-service-account-credentials': { value: 'true', because: 'every controller has its own user' },
   },
   [
@@ -123,17 +123,17 @@ export const kubeControllerManager = component(
       'cidr-allocator-type cluster-cidr node-cidr-mask-size node-cidr-mask-size-ipv4 node-cidr-mask-size-ipv6 service-cluster-ip-range',
     ],
     [
-      'there is no cloud',
+      'there is no cloud provider',
       'allow-untagged-cloud cloud-config cloud-provider cloud-provider-gce-lb-src-cidrs configure-cloud-routes external-cloud-volume-plugin route-reconciliation-period node-sync-period concurrent-service-syncs',
     ],
     ['the API server signs tokens', 'service-account-private-key-file'],
-    ['it is one name in this cluster', 'cluster-name'],
+    ['set the cluster name with `troupe up --name`', 'cluster-name'],
     [
-      'its pace is not configurable',
+      'this interval or limit is fixed',
       'controller-start-interval min-resync-period namespace-sync-period resource-quota-sync-period endpoint-updates-batch-period endpointslice-updates-batch-period mirroring-endpointslice-updates-batch-period mirroring-max-endpoints-per-subset',
     ],
     [
-      'there is no such controller in this form',
+      "Troupe's volume controllers have no such setting",
       'attach-detach-reconcile-sync-period disable-attach-detach-reconcile-sync disable-force-detach-on-timeout enable-dynamic-provisioning enable-hostpath-provisioner flex-volume-plugin-dir pv-recycler-increment-timeout-nfs pv-recycler-minimum-timeout-hostpath pv-recycler-minimum-timeout-nfs pv-recycler-pod-template-filepath-hostpath pv-recycler-pod-template-filepath-nfs pv-recycler-timeout-increment-hostpath pvclaimbinder-sync-period volume-host-allow-local-loopback volume-host-cidr-denylist',
     ],
     ['one version is served: 1.36', 'emulated-version'],

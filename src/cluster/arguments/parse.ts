@@ -15,7 +15,7 @@ export function splitArguments(component: Component, given: readonly string[]): 
   const found: Record<string, string> = {}
   for (const text of given) {
     const [, name = '', value = 'true'] = /^-{0,2}([^=]+)(?:=([\s\S]*))?$/.exec(text) ?? []
-    if (name === '') refuse(component.name, `"${text}" is no argument of ${component.name}: it must be NAME=VALUE`)
+    if (name === '') refuse(component.name, `"${text}" is not a valid argument for ${component.name}: it must be NAME=VALUE`)
     const between = { list: ',', map: ',', repeated: '\n' }[component.acts[name]?.form as string]
     found[name] = between !== undefined && found[name] !== undefined ? `${found[name]}${between}${value}` : value
   }
@@ -43,12 +43,12 @@ function checkAgreement(component: Component, name: string, value: unknown, othe
   const agrees = Object.hasOwn(component.agrees, name) ? component.agrees[name] : undefined
   if (agrees) {
     if (String(value) === agrees.value) return
-    refuse(flag, `${flag} is ${JSON.stringify(value)}, here it can be ${agrees.value} only: ${agrees.because}`)
+    refuse(flag, `${flag} is ${JSON.stringify(value)}, but Troupe supports only ${agrees.value}: ${agrees.because}`)
   }
-  if (Object.hasOwn(component.refused, name)) refuse(flag, `${flag} has no meaning here: ${component.refused[name]}`)
+  if (Object.hasOwn(component.refused, name)) refuse(flag, `${flag} is not supported: ${component.refused[name]}`)
   const elsewhere = others.find((one) => one !== component && namesOf(one).includes(name))
   const near = nearest(name, namesOf(component))
-  const hint = elsewhere ? `; ${elsewhere.name} has one of that name` : near ? `; did you mean --${near}?` : ''
+  const hint = elsewhere ? `; it is a flag of ${elsewhere.name}` : near ? `; did you mean --${near}?` : ''
   refuse(flag, `${component.name} has no flag --${name}${hint}`)
 }
 
@@ -70,7 +70,7 @@ function readValue(name: string, flag: ActingFlag, value: unknown): FlagValues[k
       return (typeof value === 'string' ? parseDuration(value) : undefined) ?? wrong("a duration such as '30s' or '1h30m'")
     case 'text':
     case 'file':
-      if (typeof value !== 'string' || value === '') return wrong('a text that is not empty')
+      if (typeof value !== 'string' || value === '') return wrong('a non-empty string')
       return !flag.oneOf || flag.oneOf.includes(value) ? value : wrong(`one of ${flag.oneOf.join(', ')}`)
     case 'list':
       return readList(flag, value, wrong)
@@ -94,9 +94,9 @@ function readNumber({ min = 0, max = Number.MAX_VALUE }: ActingFlag, value: unkn
 
 function readList({ oneOf }: ActingFlag, value: unknown, wrong: (must: string) => never): readonly string[] {
   const list = typeof value === 'string' ? value.split(',').map((one) => one.trim()) : value
-  if (!Array.isArray(list) || !list.every((one) => typeof one === 'string')) return wrong('a list of texts')
+  if (!Array.isArray(list) || !list.every((one) => typeof one === 'string')) return wrong('a list of strings')
   const entries = (list as string[]).filter((one) => one !== '')
-  return oneOf && !entries.every((one) => oneOf.includes(one)) ? wrong(`a list of some of ${oneOf.join(', ')}`) : entries
+  return oneOf && !entries.every((one) => oneOf.includes(one)) ? wrong(`a list of values from ${oneOf.join(', ')}`) : entries
 }
 
 function readMap(value: unknown, wrong: (must: string) => never): Readonly<Record<string, string>> {

@@ -14,24 +14,24 @@ const commandLine = {
 /** The whole page. */
 export function flagsPage(): string {
   const parts = (Object.keys(catalogue) as (keyof typeof catalogue)[]).map((option) => section(option, catalogue[option]))
-  return `# Flags of Kubernetes' components
+  return `# Component flags
 
-Made from the tables that read them (src/cluster/arguments/); do not edit. How they are given: [configuration](configuration.md).
+[Configuration](configuration.md) shows how to pass these flags. This page is generated from src/cluster/arguments/.
 
-A flag of upstream's either acts here, or may say only what is so anyway, or has no meaning here and is refused with the reason. Anything
-else is refused as unknown, with the nearest name there is. Forms: a duration is Go's (\`1m30s\`), a list is \`a,b\`, a map \`a=1,b=2\`, a
+Each upstream flag is supported, accepted with one fixed value, or rejected with a reason. An unknown flag is rejected with a
+suggestion. A duration uses Go's syntax (\`1m30s\`), a list is \`a,b\`, a map \`a=1,b=2\`, a
 file is a path.
 
 ${parts.join('\n')}
 ## Feature gates
 
-A gate may be set to what it is. On: ${[...gatesOn].join(', ')}.
+Setting a gate to its fixed value is accepted. Always on: ${[...gatesOn].join(', ')}.
 
-Off: ${[...gatesOff].join(', ')}.
+Always off: ${[...gatesOff].join(', ')}.
 
-Off, and on with an API version that \`runtime-config\` turns on: ${Object.keys(gatesOfApis).join(', ')}.
+Enabled together with their API version by \`runtime-config\`: ${Object.keys(gatesOfApis).join(', ')}.
 
-Off, and on for each component that is told so, where \`runtime-config\` turns on the API version that stands there: ${Object.entries(
+Off by default. Enable them on each component, and enable the API version in brackets with \`runtime-config\`: ${Object.entries(
     gatesToTurnOn,
   )
     .map(([gate, version]) => (version ? `${gate} (${version})` : gate))
@@ -54,13 +54,13 @@ function section(option: keyof typeof catalogue, { name, acts, agrees, refused }
       .join('|')}|\n${lines.join('\n')}\n`
   return [
     `## ${name}\n`,
-    `On the command line \`${commandLine[option]} NAME=VALUE\`, in the library and in files \`${option}\`.\n`,
-    table('flag | form | without it | does', rows),
-    ...(agreeing.length > 0 ? ['These may say one thing only:\n', table('flag | value | because', agreeing)] : []),
-    `These have no meaning here:\n\n${refusals.join('\n')}\n`,
+    `Command line: \`${commandLine[option]} NAME=VALUE\`. Library option and configuration field: \`${option}\`.\n`,
+    table('Flag | Type | Default | Meaning', rows),
+    ...(agreeing.length > 0 ? ['Accepted with one value:\n', table('Flag | Value | Reason', agreeing)] : []),
+    `Not supported:\n\n${refusals.join('\n')}\n`,
   ].join('\n')
 }
 
 function cell({ standard, oneOf }: ActingFlag): string {
-  return [standard === '' ? 'nothing' : standard, ...(oneOf ? [`of ${oneOf.join(', ')}`] : [])].join('; ')
+  return [standard === '' ? 'none' : standard, ...(oneOf ? [`values: ${oneOf.join(', ')}`] : [])].join('; ')
 }

@@ -85,6 +85,6 @@ export function servedApis(config: Readonly<Record<string, string>>): Required<P
 function checkOne(name: string, on: boolean): void {
   if (optional.includes(name) || disabled.includes(name)) return
   if (needed.includes(name)) {
-    if (!on) refuse(flag, `${flag} turns ${name} off, which the cluster stands on`)
-  } else refuse(flag, `${flag} names ${name}, which is no API version of this server`)
+    if (!on) refuse(flag, `${flag} turns ${name} off, which the cluster requires`)
+  } else refuse(flag, `${flag} names ${name}, which is not an API version of this server`)
 }

@@ -61,7 +61,7 @@ export function componentSettings(
   // What these work with, only a server with the same gate lets them read.
   for (const name of [...gates.controllers, ...gates.scheduler])
     if (!gates.apiServer.includes(name) && !gatesOfSchedulerAlone.has(name))
-      refuse('feature-gates', `--feature-gates sets ${name} to true, which kube-apiserver's --feature-gates has to do as well`)
+      refuse('feature-gates', `--feature-gates sets ${name} to true, so kube-apiserver's --feature-gates must set it too`)
   const choice: Choice = chooseActors(given.disable ?? [], values.controllers.controllers, around.controllers)
   const signing = signingSettings(values.controllers, around.read)
   const path = values.scheduler.config
@@ -90,8 +90,7 @@ function workers(values: KubeControllerManagerValues, controllers: readonly stri
   for (const [flag, controller] of Object.entries(workersOf)) {
     const count = values[flag as keyof typeof workersOf]
     if (count === undefined) continue
-    if (!controllers.includes(controller))
-      refuse(flag, `kube-controller-manager's --${flag} has no meaning here: there is no ${controller}`)
+    if (!controllers.includes(controller)) refuse(flag, `kube-controller-manager's --${flag} is not supported: there is no ${controller}`)
     found[controller] = count
   }
   return found

@@ -15,7 +15,7 @@ export function readArgumentFile(flag: string, path: string): string {
   } catch (cause) {
     const why =
       (cause as NodeJS.ErrnoException).code === 'ENOENT' ? 'there is no such file' : cause instanceof Error ? cause.message : String(cause)
-    throw new CodedError('FileUnusable', `Cannot read "${path}", which ${flag} names: ${why}`, { cause, details: { path } })
+    throw new CodedError('FileUnusable', `Cannot read "${path}" (${flag}): ${why}`, { cause, details: { path } })
   }
 }
 
@@ -34,7 +34,7 @@ export async function servingPairIn(
     await writeWhole(paths.certificate, own.certificate)
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new CodedError('FileUnusable', `Cannot write to "${directory}", which ${flag} names: ${why}`, {
+    throw new CodedError('FileUnusable', `Cannot write to "${directory}" (${flag}): ${why}`, {
       cause,
       details: { path: directory },
     })
