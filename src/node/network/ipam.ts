@@ -30,6 +30,20 @@ export function formatAddress(value: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(value / 2 ** shift) % 256).join('.')
 }
 
+/** The address without leading zeros, which nft would read as octal; undefined unless the text is an IPv4 address. */
+export function canonicalIPv4(text: string): string | undefined {
+  const value = parseAddress(text)
+  return value === undefined ? undefined : formatAddress(value)
+}
+
+/** The range with its host bits cleared; undefined unless the text is an IPv4 range. */
+export function canonicalCidr(text: string): string | undefined {
+  const [, address = '', prefix] = /^(.*)\/(\d+)$/.exec(text) ?? []
+  if (parseAddress(address) === undefined || Number(prefix) > 32) return undefined
+  const { base, bits } = parseCidr(text)
+  return `${formatAddress(base)}/${bits}`
+}
+
 /** The address at this place of the range; 0 is the network's own. */
 export function addressAt(cidr: Cidr, index: number): string {
   return formatAddress(cidr.base + index)

@@ -21,16 +21,16 @@ export function networkEnvironment(ip: string): { name: string; value: string }[
 }
 
 /**
- * A pod's /etc/hosts; `clusterDomain` is usually cluster.local. Where upstream writes 127.0.0.1 for localhost this has the
- * pod's own address, because 127.0.0.1 is shared by all pods of the machine.
+ * A pod's /etc/hosts; `clusterDomain` is usually cluster.local. `localhost` defaults to the pod's own address, because
+ * without a network namespace all pods of the machine share 127.0.0.1.
  */
-export function hostsFile(pod: Pod, ip: string, clusterDomain: string): string {
+export function hostsFile(pod: Pod, ip: string, clusterDomain: string, localhost = ip): string {
   const name = podHostname(pod)
   const subdomain = pod.spec?.subdomain
   const full = subdomain ? `${name}.${subdomain}.${pod.metadata.namespace}.svc.${clusterDomain}\t` : ''
   const lines = [
     '# Kubernetes-managed hosts file.',
-    `${ip}\tlocalhost`,
+    `${localhost}\tlocalhost`,
     '::1\tlocalhost ip6-localhost ip6-loopback',
     'fe00::0\tip6-localnet',
     'fe00::0\tip6-mcastprefix',

@@ -41,6 +41,8 @@ export interface ClusterNames {
   readonly clusterDns: string | undefined
   /** Usually cluster.local. */
   readonly clusterDomain: string
+  /** Replaces the host's loopback, link-local and IPv6 resolvers, which a pod cannot reach from its own network namespace. */
+  readonly hostResolver?: string | undefined
 }
 
 /** Whether a Pod wants the cluster's names. */
@@ -50,7 +52,7 @@ export function wantsClusterDns({ spec }: Pod): boolean {
 }
 
 /** What a Pod is to be given; `host` is the host's own. */
-export function podResolving(pod: Pod, host: Resolving, { clusterDns, clusterDomain }: ClusterNames): Resolving {
+export function podResolving(pod: Pod, host: Resolving, { clusterDns, clusterDomain, hostResolver }: ClusterNames): Resolving {
   const isCluster = clusterDns !== undefined && wantsClusterDns(pod)
   const { nameservers, searches, options } = isCluster
     ? {
@@ -60,7 +62,7 @@ export function podResolving(pod: Pod, host: Resolving, { clusterDns, clusterDom
       }
     : pod.spec?.dnsPolicy === 'None'
       ? nothing
-      : host
+      : { ...host, nameservers: host.nameservers.map((ip) => (hostResolver && /^127\.|^169\.254\.|:/.test(ip) ? hostResolver : ip)) }
   const { dnsConfig = {} } = pod.spec ?? {}
   const own = (dnsConfig.options ?? []).flatMap(({ name, value }): [string, string][] => (name ? [[name, value ?? '']] : []))
   return {

@@ -23,17 +23,22 @@ import type { NoProtocol } from '../../kernel/protocol.js'
 import { createBalancer } from '../network/balancer.js'
 import { forwardKey } from '../network/forward.js'
 import type { Forwarder, ForwardProblem } from '../network/forwarder.js'
+import type { NetworkClient } from '../network/protocol.js'
+import { startNftablesProxy } from './nftables-proxy.js'
 import { forwardingTable, nodeRanges } from './rules.js'
 
 export interface ProxyConfig {
   readonly node: string
   /** The node's own address, where its NodePorts are. */
   readonly nodeIp: string
-  readonly runtime: 'process' | 'sim'
+  readonly runtime: 'oci' | 'process' | 'sim'
+  /** Set on the oci runtime, where the proxy programs nftables instead of forwarding connections itself. */
+  readonly podNetwork?: { readonly socket: string; readonly podCidr: string; readonly dnsIp?: string }
 }
 
 export interface ProxyPorts {
   forwarder(config: ProxyConfig, context: Context): Forwarder
+  network?(socket: string): NetworkClient
   /** How it reaches the API; default: messages to the actor 'apiserver'. */
   transport?(config: ProxyConfig, context: Context): Transport
 }
@@ -52,6 +57,11 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     const { clock } = context
     const transport = ports.transport?.(config, context) ?? createActorTransport(context)
     const client = createClient({ transport, clock, userAgent: 'kube-proxy' })
+    if (config.podNetwork && ports.network) {
+      const { socket, podCidr, dnsIp } = config.podNetwork
+      const node = { name: config.node, ip: config.nodeIp, podCidr }
+      return startNftablesProxy({ context, client, network: ports.network(socket), node, dnsIp })
+    }
     const forwarder = ports.forwarder(config, context)
     const balancer = createBalancer(context.random.fork('balancer'))
     const recorder = createEventRecorder({ context, client, component: 'kube-proxy', host: config.node })

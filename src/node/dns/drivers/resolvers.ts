@@ -38,15 +38,19 @@ const isAnswerTo = (message: Uint8Array, answer: Uint8Array): boolean =>
 function askByUdp(message: Uint8Array, server: { readonly ip: string; readonly port: number }): Promise<Uint8Array | undefined> {
   return new Promise((resolve) => {
     const socket = createSocket(server.ip.includes(':') ? 'udp6' : 'udp4')
+    let hasEnded = false
     const end = (answer?: Uint8Array) => {
+      if (hasEnded) return
+      hasEnded = true
       clearTimeout(timer)
       socket.removeAllListeners('message').close()
       resolve(answer)
     }
     const timer = setTimeout(end, answerTimeoutMs)
-    socket.once('error', () => end())
-    // Connected, so that only this server is heard, and a port without one is told of at once.
-    socket.connect(server.port, server.ip, () => socket.send(message, () => {}))
+    socket.on('error', () => end())
+    // A connected socket hears only this server, and reports a closed port at once. Without a route, connect() emits 'error'.
+    socket.once('connect', () => socket.send(message, (error) => error && end()))
+    socket.connect(server.port, server.ip)
     socket.on('message', (answer) => {
       if (isAnswerTo(message, answer)) end(answer)
     })

@@ -1,0 +1,211 @@
+/**
+ * The pod network of the oci runtime. It runs in the runtime server, which has its own mount namespace and stays in the
+ * host's network namespace. Traffic therefore keeps flowing while any actor is down. See ../README.md.
+ */
+import { EventEmitter, once } from 'node:events'
+import { mkdir } from 'node:fs/promises'
+import type { Socket } from 'node:net'
+import type { SandboxConfig } from '../../runtime/runtime.js'
+import { canonicalIPv4, contains, parseCidr } from '../ipam.js'
+import { isAnyAddress, podInterface } from '../node-tables.js'
+import type {
+  BindFailure,
+  DialTarget,
+  NetworkRequests,
+  NodeAddresses,
+  NodeRules,
+  PodNetworkConfig,
+  PolicyRules,
+  PortMapping,
+  PublishedPort,
+} from '../protocol.js'
+import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
+import { type NodeNetwork, openNodeNetwork } from './node-network.js'
+import { createPublishedPorts } from './published-ports.js'
+import { openRouter, type Router } from './router.js'
+import { serveNetwork } from './server.js'
+
+export interface PodNetworkOptions {
+  /** A private mount, where namespaces are bound. */
+  readonly runDirectory: string
+  readonly config: PodNetworkConfig
+}
+
+interface AttachedPod {
+  readonly config: SandboxConfig
+  readonly pid: number
+  readonly sockets: NamespaceSockets
+  mappings: readonly PortMapping[]
+}
+
+const proxyTimeoutMs = 20_000
+const podHelperIdleMs = 10_000
+
+export async function openPodNetwork({ runDirectory, config }: PodNetworkOptions): Promise<PodNetwork> {
+  const directory = `${runDirectory}/netns`
+  await mkdir(directory, { recursive: true })
+  const network = new PodNetwork(directory, config, await openRouter(`${directory}/router`, config))
+  await network.start()
+  return network
+}
+
+export class PodNetwork {
+  /** What does not work on this machine, for the start banner. */
+  readonly warnings: readonly string[]
+  readonly #directory: string
+  readonly #config: PodNetworkConfig
+  readonly #router: Router
+  readonly #opening = new Map<string, Promise<NodeNetwork>>()
+  readonly #nodes = new Map<string, NodeNetwork>()
+  readonly #policies = new Map<string, PolicyRules>()
+  readonly #pods = new Map<string, AttachedPod>()
+  readonly #published = createPublishedPorts((target) => this.#socketsFor(target))
+  readonly #events = new EventEmitter().setMaxListeners(0)
+  #server: { close(): void } | undefined
+
+  constructor(directory: string, config: PodNetworkConfig, router: Router) {
+    this.#directory = directory
+    this.#config = config
+    this.#router = router
+    this.warnings = router.egressProblem ? [`Pods cannot reach addresses outside the cluster: ${router.egressProblem}`] : []
+  }
+
+  async start(): Promise<void> {
+    await Promise.all(this.#config.nodes.map((node) => this.#openNode(node)))
+    this.#server = await serveNetwork(
+      this.#config.socket,
+      { rules: (rules) => this.#setRules(rules), hostPorts: (params) => this.#setHostPorts(params) },
+      (target) => this.dial(target),
+    )
+  }
+
+  /** Path of the node's network namespace, which hostNetwork pods join. */
+  async nodeNamespace(node: string): Promise<string> {
+    return (await this.#node(node)).namespace
+  }
+
+  /** Connects a sandbox, once the NetworkPolicies that select it are in force. `pid` is a process in its network namespace. */
+  async attach(sandboxId: string, config: SandboxConfig, pid: number): Promise<void> {
+    const node = await this.#node(config.node)
+    if (!config.hostNetwork) {
+      const link = podInterface(config.uid)
+      if (this.#config.hasProxies)
+        await this.#awaitProxy(config.node, () => {
+          const policies = this.#policies.get(config.node)
+          return policies !== undefined && (!policies.namespaces.includes(config.namespace) || policies.interfaces.includes(link))
+        })
+      await node.connectPod(link, config.ip, pid)
+    }
+    this.#pods.set(sandboxId, { config, pid, sockets: namespaceSockets(`/proc/${pid}/ns/net`, podHelperIdleMs), mappings: [] })
+  }
+
+  /** An unknown id is not an error. */
+  async detach(sandboxId: string): Promise<void> {
+    const pod = this.#pods.get(sandboxId)
+    if (!pod) return
+    this.#pods.delete(sandboxId)
+    pod.sockets.close()
+    if (pod.mappings.length > 0) await this.#mapPorts(sandboxId, pod, [])
+  }
+
+  dial(target: DialTarget): Promise<Socket> {
+    return this.#socketsFor(target).connect(target)
+  }
+
+  /** Connects from inside a pod, as port-forward does: to its localhost, or else to its own address. */
+  async dialInPod(pid: number, port: number): Promise<Socket> {
+    const pod = [...this.#pods.values()].find((one) => one.pid === pid)
+    if (!pod) throw new Error('The pod has no network namespace')
+    const connect = (host: string) => pod.sockets.connect({ host, port })
+    return connect('127.0.0.1')
+      .catch(() => connect('::1'))
+      .catch(() => connect(pod.config.ip))
+  }
+
+  /** The namespaces themselves go away with the server's mounts. */
+  async close(): Promise<void> {
+    this.#server?.close()
+    this.#router.close()
+    for (const { sockets } of this.#pods.values()) sockets.close()
+    await Promise.all([this.#published, ...this.#nodes.values()].map((part) => part.close()))
+  }
+
+  #socketsFor({ node, host }: DialTarget): NamespaceSockets {
+    // Only nodes translate Service addresses.
+    const name = node ?? (contains(parseCidr(this.#config.serviceCidr), host) ? this.#config.nodes[0]?.name : undefined)
+    return (this.#nodes.get(name ?? '') ?? this.#router).sockets
+  }
+
+  async #openNode({ name, ip, podCidr }: NodeAddresses): Promise<NodeNetwork> {
+    const key = `${name} ${ip} ${podCidr}`
+    const opening = this.#opening.get(key) ?? openNodeNetwork(this.#directory, this.#router, { name, ip, podCidr })
+    this.#opening.set(key, opening)
+    const node = await opening.catch((error) => {
+      this.#opening.delete(key)
+      throw error
+    })
+    this.#nodes.set(name, node)
+    return node
+  }
+
+  async #node(name: string): Promise<NodeNetwork> {
+    await this.#awaitProxy(name, () => this.#nodes.has(name))
+    return this.#nodes.get(name) as NodeNetwork
+  }
+
+  async #awaitProxy(node: string, isDone: () => boolean): Promise<void> {
+    if (isDone()) return
+    const signal = AbortSignal.timeout(proxyTimeoutMs)
+    while (!isDone())
+      await once(this.#events, 'rules', { signal }).catch(() => {
+        throw new Error(`The proxy of node "${node}" did not apply the pod's network rules within ${proxyTimeoutMs / 1000} s`)
+      })
+  }
+
+  async #setRules(rules: NodeRules): Promise<BindFailure[]> {
+    const { name } = rules.node
+    const failures = await (await this.#openNode(rules.node)).setRules(rules)
+    this.#policies.set(name, rules.policies)
+    this.#events.emit('rules')
+    return [...failures, ...(await this.#published.set(`node/${name}`, rules.services.published))]
+  }
+
+  async #setHostPorts({ uid, mappings }: NetworkRequests['hostPorts']): Promise<BindFailure[]> {
+    const found = [...this.#pods].findLast(([, pod]) => pod.config.uid === uid)
+    return found ? this.#mapPorts(...found, mappings) : []
+  }
+
+  async #mapPorts(sandboxId: string, pod: AttachedPod, mappings: readonly PortMapping[]): Promise<BindFailure[]> {
+    pod.mappings = mappings
+    const node = this.#nodes.get(pod.config.node) as NodeNetwork
+    const neighbours = [...this.#pods.values()].filter(({ config }) => config.node === pod.config.node && !config.hostNetwork)
+    const [failures] = await Promise.all([
+      this.#published.set(`pod/${sandboxId}`, publishedHostPorts(pod)),
+      node.setHostPorts(neighbours.map((one) => ({ ip: one.config.ip, mappings: one.mappings }))),
+    ])
+    const foreign = mappings.filter(({ hostIP }) => !loopbackOf(hostIP) && hostIP !== node.addresses.ip)
+    return failures.concat(
+      foreign.map(({ protocol, hostIP, hostPort }) => ({
+        object: `${pod.config.namespace}/${pod.config.name}`,
+        address: `${protocol}/${hostIP}:${hostPort}`,
+        message: `hostIP is neither the node's address (${node.addresses.ip}) nor an IPv4 loopback address`,
+      })),
+    )
+  }
+}
+
+/** Where on the host a hostPort with this hostIP is published, if at all. */
+function loopbackOf(hostIP: string): string | undefined {
+  if (isAnyAddress(hostIP)) return '127.0.0.1'
+  return hostIP.startsWith('127.') ? canonicalIPv4(hostIP) : undefined
+}
+
+function publishedHostPorts({ config, mappings }: AttachedPod): PublishedPort[] {
+  return mappings.flatMap(({ protocol, hostIP, hostPort, containerPort }) => {
+    const host = loopbackOf(hostIP)
+    if (!host || (protocol !== 'TCP' && protocol !== 'UDP')) return []
+    return [
+      { protocol, host, port: hostPort, target: { host: config.ip, port: containerPort }, object: `${config.namespace}/${config.name}` },
+    ]
+  })
+}

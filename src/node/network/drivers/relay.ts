@@ -1,0 +1,116 @@
+/** Copies TCP connections and UDP datagrams between the host's network namespace and the cluster's. */
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { connect, createServer, type Socket } from 'node:net'
+import type { Address } from '../protocol.js'
+import type { NamespaceSockets } from './namespace-sockets.js'
+
+type Sockets = Omit<NamespaceSockets, 'close'>
+
+/** Where a relay leads at the moment. */
+export type Destination = () => { readonly sockets: Sockets; readonly address: Address }
+
+export interface Relay {
+  close(): void
+}
+
+/** The namespace of this process. */
+export const hostSockets: Sockets = {
+  async connect({ host, port }) {
+    const socket = connect({ host, port, allowHalfOpen: true, noDelay: true })
+    await once(socket, 'connect')
+    return socket
+  },
+  async listen({ host, port }) {
+    const server = createServer().listen({ host, port })
+    await once(server, 'listening')
+    return server.on('error', () => {})
+  },
+  async bindUdp({ host, port }) {
+    const socket = createSocket('udp4').bind(port, host)
+    await once(socket, 'listening').catch((error) => {
+      socket.close()
+      throw error
+    })
+    return socket.on('error', () => {})
+  },
+}
+
+/** Joins two connections. A half-close passes through, and data already read is delivered before the other side closes. */
+export function splice(a: Socket, b: Socket): void {
+  const copy = (from: Socket, to: Socket) => {
+    if (from.destroyed) return void to.destroy()
+    from.on('error', () => {}).once('close', () => to.destroySoon())
+    from.pipe(to)
+  }
+  copy(a, b)
+  copy(b, a)
+}
+
+export async function relayTcp(from: Sockets, at: Address, destination: Destination): Promise<Relay> {
+  const server = await from.listen(at)
+  return server.on('connection', async (client) => {
+    client.allowHalfOpen = true
+    // Keep-alive finds clients whose namespace is gone.
+    client.setNoDelay(true).setKeepAlive(true, 30_000)
+    client.on('error', () => {})
+    try {
+      const { sockets, address } = destination()
+      splice(client, await sockets.connect(address))
+    } catch {
+      client.resetAndDestroy()
+    }
+  })
+}
+
+const udpIdleMs = 60_000
+/** Clients of one UDP port. A further client displaces the oldest. */
+const udpFlowsMax = 1_024
+
+interface Flow {
+  readonly socket: Promise<UdpSocket>
+  readonly idle: NodeJS.Timeout
+  unanswered: number
+}
+
+/** With `oneReply`, as for DNS, a flow ends as soon as each of its datagrams has a reply. */
+export async function relayUdp(from: Sockets, at: Address, destination: Destination, { oneReply = false } = {}): Promise<Relay> {
+  const server = await from.bindUdp(at)
+  const flows = new Map<string, Flow>()
+  function drop(key: string): void {
+    const flow = flows.get(key)
+    flows.delete(key)
+    clearTimeout(flow?.idle)
+    flow?.socket.then((socket) => socket.close()).catch(() => {})
+  }
+  function start(key: string, client: RemoteInfo, { sockets, address }: ReturnType<Destination>): Flow {
+    if (flows.size >= udpFlowsMax) drop(flows.keys().next().value as string)
+    const reply = (message: Buffer) => {
+      if (flows.get(key) !== flow) return
+      server.send(message, client.port, client.address, () => {})
+      flow.idle.refresh()
+      if (--flow.unanswered === 0 && oneReply) drop(key)
+    }
+    const bound = sockets.bindUdp({ host: address.host.startsWith('127.') ? '127.0.0.1' : '0.0.0.0', port: 0 })
+    const idle = setTimeout(drop, udpIdleMs, key).unref()
+    const flow: Flow = { socket: bound.then((socket) => socket.on('message', reply)), idle, unanswered: 0 }
+    flows.set(key, flow)
+    return flow
+  }
+  server.on('message', (message, client) => {
+    // Source port 0 is legal, but sending to it throws.
+    if (client.port === 0) return
+    const key = `${client.address}:${client.port}`
+    const to = destination()
+    const flow = flows.get(key) ?? start(key, client, to)
+    flow.unanswered++
+    flow.idle.refresh()
+    flow.socket.then((socket) => socket.send(message, to.address.port, to.address.host, () => {})).catch(() => drop(key))
+  })
+  return {
+    close() {
+      for (const key of flows.keys()) drop(key)
+      server.close()
+    },
+  }
+}

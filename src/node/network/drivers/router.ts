@@ -1,0 +1,54 @@
+/** The router: the network namespace that connects the nodes to each other, to the control plane on the host, and to the outside. */
+import type { Address, PodNetworkConfig } from '../protocol.js'
+import { createNamespace, ip, tableWriter } from './commands.js'
+import { openEgress, uplink } from './egress.js'
+import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
+import { type Destination, hostSockets, relayTcp, relayUdp } from './relay.js'
+
+export interface Router {
+  readonly namespace: string
+  readonly gateway: string
+  readonly sockets: NamespaceSockets
+  readonly egressProblem: string | undefined
+  close(): void
+}
+
+/** Routers do not forward link-local addresses. This also keeps pods from a cloud host's metadata service. */
+const linkLocal = '169.254.0.0/16'
+
+export async function openRouter(namespace: string, { gateway, ranges, apiServers, dns }: PodNetworkConfig): Promise<Router> {
+  await createNamespace(namespace)
+  await ip(namespace, [
+    'link set lo up',
+    ...[gateway, ...(dns ? [dns.ip] : [])].map((address) => `addr add ${address}/32 dev lo`),
+    ...[...ranges, linkLocal].map((range) => `route replace unreachable ${range} metric 1000`),
+  ])
+  const sockets = namespaceSockets(namespace)
+  const onHost =
+    (address: Address): Destination =>
+    () => ({ sockets: hostSockets, address })
+  const [egress, relays] = await Promise.all([
+    openEgress(namespace),
+    Promise.all([
+      ...apiServers.map((server) => relayTcp(sockets, { host: gateway, port: server.port }, onHost(server))),
+      ...(dns ? [relayTcp(sockets, { host: dns.ip, port: 53 }, onHost(dns.server))] : []),
+      ...(dns ? [relayUdp(sockets, { host: dns.ip, port: 53 }, onHost(dns.server), { oneReply: true })] : []),
+    ]),
+    tableWriter(
+      namespace,
+      'troupe',
+    )({
+      sets: {},
+      chains: { 'nat-postrouting': { hook: 'nat hook postrouting priority 100', rules: [`oifname "${uplink}" masquerade`] } },
+    }),
+  ])
+  return {
+    namespace,
+    gateway,
+    sockets,
+    egressProblem: egress.problem,
+    close() {
+      for (const part of [egress, sockets, ...relays]) part.close()
+    },
+  }
+}

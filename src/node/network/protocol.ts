@@ -1,0 +1,106 @@
+/** The pod network of the oci runtime: its configuration, and the requests that actors send to its socket. */
+import type { NftTable } from './nftables.js'
+
+export interface Address {
+  readonly host: string
+  readonly port: number
+}
+
+export interface NodeAddresses {
+  readonly name: string
+  readonly ip: string
+  readonly podCidr: string
+}
+
+export interface PodNetworkConfig {
+  /** Path of the unix socket that serves actors. */
+  readonly socket: string
+  /** The router's address. Connections from the host and from the API server come from it. */
+  readonly gateway: string
+  /** Node, pod and Service ranges. Packets for them never leave the cluster. */
+  readonly ranges: readonly string[]
+  readonly serviceCidr: string
+  /** The nodes known at start. A node added later is announced by its proxy. */
+  readonly nodes: readonly NodeAddresses[]
+  /** The API servers on the host. Pods reach each at the gateway, on the same port. */
+  readonly apiServers: readonly Address[]
+  /** Port 53 of `ip` leads to the DNS actor on the host. */
+  readonly dns?: { readonly ip: string; readonly server: Address }
+  /** Whether nodes have proxies. If so, a pod starts only after its node's rules are in place. */
+  readonly hasProxies: boolean
+}
+
+/** An address in the pod network, dialled from the namespace of `node`, or else from the router. */
+export interface DialTarget extends Address {
+  readonly node?: string
+}
+
+/** A port on the host's loopback that leads into the pod network. */
+export interface PublishedPort extends Address {
+  readonly protocol: 'TCP' | 'UDP'
+  readonly target: DialTarget
+  /** `namespace/name` of the Service or pod, for events. */
+  readonly object: string
+}
+
+export interface BindFailure {
+  readonly object: string
+  /** Such as TCP/127.0.0.1:30080. */
+  readonly address: string
+  readonly message: string
+}
+
+/** The answer of a Service's healthCheckNodePort. */
+export interface HealthCheck {
+  readonly port: number
+  readonly namespace: string
+  readonly name: string
+  readonly localEndpoints: number
+}
+
+export interface ServiceRules {
+  readonly table: NftTable
+  /** The endpoints of each UDP Service address, all as `ip:port`. Flows that lead elsewhere are stale. */
+  readonly udp: Readonly<Record<string, readonly string[]>>
+  readonly published: readonly PublishedPort[]
+  readonly healthChecks: readonly HealthCheck[]
+}
+
+export interface PolicyRules {
+  readonly table: NftTable
+  /** Namespaces that have policies. A pod in one of them does not start until its interface is in `interfaces`. */
+  readonly namespaces: readonly string[]
+  readonly interfaces: readonly string[]
+}
+
+/** The whole desired state of one node. */
+export interface NodeRules {
+  readonly node: NodeAddresses
+  readonly services: ServiceRules
+  readonly policies: PolicyRules
+}
+
+export interface PortMapping {
+  readonly protocol: string
+  /** Empty: every address of the node. */
+  readonly hostIP: string
+  readonly hostPort: number
+  readonly containerPort: number
+}
+
+/** Parameters of each request. All are idempotent, and respond with the ports that could not be opened. */
+export interface NetworkRequests {
+  readonly rules: NodeRules
+  /** The mappings last as long as the pod's sandbox. */
+  readonly hostPorts: { readonly uid: string; readonly mappings: readonly PortMapping[] }
+}
+
+/** The port through which actors program the pod network. */
+export interface NetworkClient {
+  request<Name extends keyof NetworkRequests>(name: Name, params: NetworkRequests[Name]): Promise<readonly BindFailure[]>
+  /** Calls `listener` each time the network comes up, which it does without any rules. */
+  watch(listener: () => void): { cancel(): void }
+}
+
+/** The network's socket lies beside the runtime server's. */
+export const networkSocketOf = (runtimeSocket: string): string => `${runtimeSocket}.net`

@@ -1,0 +1,140 @@
+/**
+ * Turns NetworkPolicies into one node's nftables table. Pure.
+ *
+ * Rules see forwarded packets after Service addresses are translated. Traffic between a pod and its own node is not forwarded,
+ * so it is always allowed, as the API specifies. Each direction has its own base chain, and a packet must pass both.
+ */
+import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import type { Namespace, Pod } from '../../api/types/core-v1.js'
+import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../api/types/networking-v1.js'
+import { canonicalCidr, canonicalIPv4 } from '../network/ipam.js'
+import { emptyTable, type NftTable, protocolNumber } from '../network/nftables.js'
+import { podInterface, shortHash } from '../network/node-tables.js'
+import type { PolicyRules } from '../network/protocol.js'
+
+export interface PolicyInput {
+  readonly node: string
+  readonly policies: readonly NetworkPolicy[]
+  readonly pods: readonly Pod[]
+  readonly namespaces: readonly Namespace[]
+}
+
+const directions = [
+  { type: 'Egress', link: 'iifname', peer: 'ip daddr' },
+  { type: 'Ingress', link: 'oifname', peer: 'ip saddr' },
+] as const
+type Direction = (typeof directions)[number]
+
+/** The cluster's DNS is an actor, but policies select it by the labels and port names that CoreDNS has elsewhere. */
+export function dnsPod(podIP: string): Pod {
+  const ports = [
+    { name: 'dns', protocol: 'UDP', containerPort: 53 },
+    { name: 'dns-tcp', protocol: 'TCP', containerPort: 53 },
+  ]
+  const metadata = { name: 'dns', namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } }
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [{ name: 'dns', ports }] }, status: { podIP } }
+}
+
+const addressOf = ({ status }: Pod): string | undefined => canonicalIPv4(status?.podIP ?? '')
+/** A static pod runs under the uid in its mirror pod's annotation. */
+const interfaceOf = ({ metadata }: Pod): string => podInterface(metadata.annotations?.['kubernetes.io/config.mirror'] ?? metadata.uid ?? '')
+/** A finished pod's address may already belong to another. */
+const hasOwnNetwork = ({ spec, status }: Pod): boolean => !spec?.hostNetwork && status?.phase !== 'Succeeded' && status?.phase !== 'Failed'
+
+function select<T extends Pod | Namespace>(objects: readonly T[], selector: NetworkPolicyPeer['podSelector']): T[] {
+  const query = labelSelectorQuery(selector ?? {})
+  return objects.filter(({ metadata }) => matchesLabels(query, metadata.labels))
+}
+
+export function policyRules(given: PolicyInput): PolicyRules {
+  const input = { ...given, pods: given.pods.filter(hasOwnNetwork) }
+  const namespaces = new Set(input.policies.map(({ metadata }) => metadata.namespace ?? ''))
+  const local = input.pods.filter(({ spec, metadata }) => spec?.nodeName === input.node && namespaces.has(metadata.namespace ?? ''))
+  const table = emptyTable()
+  for (const direction of directions) addDirection(table, input, local, direction)
+  return { table, namespaces: [...namespaces], interfaces: local.map(interfaceOf) }
+}
+
+function addDirection(table: NftTable, input: PolicyInput, local: readonly Pod[], direction: Direction): void {
+  const { type, link, peer } = direction
+  const jumps = new Map<Pod, string[]>()
+  for (const policy of input.policies.filter(({ spec }) => spec?.policyTypes?.includes(type))) {
+    const { namespace, name } = policy.metadata
+    const selected = select(
+      local.filter(({ metadata }) => metadata.namespace === namespace),
+      policy.spec?.podSelector,
+    )
+    if (selected.length === 0) continue
+    const chain = `${type}-policy-${shortHash(`${namespace}/${name}`)}`
+    table.chains[chain] = { rules: allowRules(table, input, policy, direction) }
+    for (const pod of selected) jumps.set(pod, [...(jumps.get(pod) ?? []), `jump ${chain}`])
+  }
+  const isolated: Record<string, string> = {}
+  for (const [pod, rules] of jumps) {
+    const name = interfaceOf(pod)
+    const ip = addressOf(pod)
+    // A pod cannot block itself, even through a Service.
+    table.chains[`${type}-${name}`] = { rules: [...(ip ? [`${peer} ${ip} accept`] : []), ...rules, 'drop'] }
+    isolated[`"${name}"`] = `goto ${type}-${name}`
+  }
+  table.sets[`${type}-isolated`] = { type: 'ifname : verdict', elements: isolated }
+  table.chains[type] = {
+    hook: 'filter hook forward priority 0',
+    rules: ['ct state established,related accept', `${link} vmap @${type}-isolated`],
+  }
+}
+
+/** One nftables rule for each pair of peer and port. An empty list of either matches everything. */
+function allowRules(table: NftTable, input: PolicyInput, { metadata, spec }: NetworkPolicy, direction: Direction): string[] {
+  const rules =
+    direction.type === 'Ingress'
+      ? spec?.ingress?.map(({ from, ports }) => ({ peers: from, ports }))
+      : spec?.egress?.map(({ to, ports }) => ({ peers: to, ports }))
+  const peerMatch = (peer: NetworkPolicyPeer) =>
+    peer.ipBlock
+      ? blockMatch(direction.peer, peer.ipBlock)
+      : [`${direction.peer} @${peerSet(table, input, metadata.namespace ?? '', peer)}`]
+  return (rules ?? []).flatMap(({ peers, ports }) => {
+    const byPeer = peers?.length ? peers.flatMap(peerMatch) : ['']
+    const byPort = ports?.length ? ports.map((port) => portMatch(table, input, port)) : ['']
+    return byPeer.flatMap((peer) => byPort.map((port) => `${peer} ${port} accept`.trim()))
+  })
+}
+
+/** An IPv6 block matches nothing. */
+function blockMatch(field: string, { cidr, except = [] }: IPBlock): string[] {
+  const range = canonicalCidr(cidr)
+  const holes = except.flatMap((one) => canonicalCidr(one) ?? []).map((hole) => ` ${field} != ${hole}`)
+  return range ? [`${field} ${range}${holes.join('')}`] : []
+}
+
+function peerSet(table: NftTable, input: PolicyInput, ownNamespace: string, { namespaceSelector, podSelector }: NetworkPolicyPeer): string {
+  const name = `peers-${shortHash(JSON.stringify([namespaceSelector ?? ownNamespace, podSelector]))}`
+  if (table.sets[name]) return name
+  const namespaces = new Set(
+    namespaceSelector ? select(input.namespaces, namespaceSelector).map(({ metadata }) => metadata.name) : [ownNamespace],
+  )
+  const pods = select(input.pods, podSelector).filter(({ metadata }) => namespaces.has(metadata.namespace ?? ''))
+  table.sets[name] = { type: 'ipv4_addr', elements: setOf(pods.flatMap((pod) => addressOf(pod) ?? [])) }
+  return name
+}
+
+function portMatch(table: NftTable, { pods }: PolicyInput, { protocol = 'TCP', port, endPort }: NetworkPolicyPort): string {
+  const match = `meta l4proto ${protocolNumber(protocol)}`
+  if (port === undefined) return match
+  if (typeof port === 'number') return `${match} th dport ${endPort && endPort > port ? `${port}-${endPort}` : port}`
+  // A named port has its own number in each destination pod.
+  const name = `ports-${shortHash(`${protocol}/${port}`)}`
+  table.sets[name] ??= { type: 'ipv4_addr . inet_service', elements: setOf(pods.flatMap((pod) => namedPorts(pod, port, protocol))) }
+  return `${match} ip daddr . th dport @${name}`
+}
+
+function namedPorts(pod: Pod, name: string, protocol: string): string[] {
+  const ip = addressOf(pod)
+  const ports = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].flatMap((container) => container.ports ?? [])
+  return ports
+    .filter((port) => ip && port.name === name && (port.protocol ?? 'TCP') === protocol)
+    .map((port) => `${ip} . ${port.containerPort}`)
+}
+
+const setOf = (keys: readonly string[]): Record<string, string> => Object.fromEntries(keys.map((key) => [key, '']))
