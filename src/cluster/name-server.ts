@@ -7,6 +7,8 @@ export interface NameServer {
   /** Where the actor listens: an address that no node and no Pod has, and a port that anybody may have. */
   readonly ip: string
   readonly port: number
+  /** In a pod network: the address whose port 53 is relayed to the actor. */
+  readonly endpoint?: string
   /** Whether the Service is there for Pods: resolv.conf knows no port but 53, which is not everybody's to have. */
   readonly isServed: boolean
 }

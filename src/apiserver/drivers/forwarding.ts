@@ -4,14 +4,14 @@ import { request as httpsRequest } from 'node:https'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ForwardedAnswer, Forwarding } from '../forwarding.js'
 import type { HeaderValues } from '../outbound.js'
-import { agentOf } from './agents.js'
+import { type Agents, createAgents } from './agents.js'
 import { duplexOf } from './byte-duplex.js'
 import { goReason } from './network-error.js'
 
 /** What is below has no answer's head, and could not be handed on. */
 const statusMin = 200
 
-export const httpForwarding: Forwarding = {
+export const createForwarding = (agents: Agents): Forwarding => ({
   forward(endpoint, { method, target, headers, body, at, signal }) {
     return new Promise((resolve, reject) => {
       const request = httpsRequest({
@@ -21,7 +21,7 @@ export const httpForwarding: Forwarding = {
         path: target,
         headers: headers as OutgoingHttpHeaders,
         // A connection that is taken over is nobody else's again.
-        agent: agentOf(endpoint),
+        agent: agents.secure(endpoint),
         ...(signal ? { signal } : {}),
       })
       const fail = (reason: string, cause: Error): void =>
@@ -49,7 +49,9 @@ export const httpForwarding: Forwarding = {
       })()
     })
   },
-}
+})
+
+export const httpForwarding = createForwarding(createAgents())
 
 /** Until there is room again, or nobody who would make some. */
 function drained(request: ClientRequest): Promise<void> {

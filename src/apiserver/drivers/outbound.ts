@@ -1,16 +1,15 @@
 /** Outbound on node:https and node:http, connections kept a while. */
-import { Agent as HttpAgent, request as httpRequest, type OutgoingHttpHeaders } from 'node:http'
+import { request as httpRequest, type OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Outbound } from '../outbound.js'
-import { agentOf } from './agents.js'
+import { type Agents, createAgents } from './agents.js'
 import { goReason } from './network-error.js'
 
 /** A conversion's answer holds a whole list. */
 const answerBytesMax = 64 << 20
-const plainAgent = new HttpAgent({ keepAlive: true })
 
-export const httpOutbound: Outbound = {
+export const createOutbound = (agents: Agents): Outbound => ({
   request(endpoint, { method, path, body, timeoutMs, userAgent = 'kube-apiserver', headers: more, at, signal }) {
     const url = new URL(path ?? '', endpoint.url)
     const headers = {
@@ -29,7 +28,7 @@ export const httpOutbound: Outbound = {
       }
       const secure = url.protocol === 'https:'
       const make = secure ? httpsRequest : httpRequest
-      const agent = secure ? agentOf(endpoint) : plainAgent
+      const agent = secure ? agents.secure(endpoint) : agents.plain
       const request = make(
         url,
         { method, headers, agent, ...(at ? { hostname: at.host, port: at.port } : {}), ...(signal ? { signal } : {}) },
@@ -48,11 +47,16 @@ export const httpOutbound: Outbound = {
       // The whole exchange, not only its silences.
       const timer = setTimeout(() => {
         late = true
-        request.destroy(new Error(`no answer within ${timeoutMs} ms`))
+        const error = new Error(`no response within ${timeoutMs} ms`)
+        // A request that is still waiting for its socket emits nothing when destroyed.
+        failed(error)
+        request.destroy(error)
       }, timeoutMs)
       request.once('close', () => clearTimeout(timer))
       request.on('error', failed)
       request.end(body)
     })
   },
-}
+})
+
+export const httpOutbound = createOutbound(createAgents())

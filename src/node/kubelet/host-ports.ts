@@ -1,14 +1,14 @@
-/**
- * hostPorts: ports of the node that lead to a Pod's, as a CNI's port mapping has it. A port is opened when the Pod's own
- * answers, so that a program that listens on all addresses of the machine finds none of them taken.
- */
+/** hostPorts: ports of the node that lead to a pod. */
 import type { ContainerPort, Pod } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
+import { messageOf } from '../../base/errors.js'
 import type { EventRecorder } from '../../client/events.js'
 import type { Context } from '../../kernel/context.js'
 import { createBalancer } from '../network/balancer.js'
 import { type Forward, type ForwardProtocol, forwardKey } from '../network/forward.js'
 import type { Forwarder, ForwardProblem } from '../network/forwarder.js'
+import { isAnyAddress } from '../network/node-tables.js'
+import type { NetworkClient } from '../network/protocol.js'
 import { podReference } from './pod-state.js'
 import type { Prober } from './probes.js'
 
@@ -39,7 +39,37 @@ const loopback = '127.0.0.1'
 const askMsMin = 100
 const askMsMax = 5_000
 
-export function createHostPorts({ context, node, nodeIp, forwarder, prober, recorder }: HostPortsOptions): HostPorts {
+export function createHostPorts(options: HostPortsOptions): HostPorts {
+  const { podNetwork } = options.forwarder
+  return podNetwork ? mappedHostPorts(podNetwork, options.recorder) : forwardedHostPorts(options)
+}
+
+function hostPortsOf({ spec }: Pod): ContainerPort[] {
+  const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  return [...sidecars, ...(spec?.containers ?? [])].flatMap(({ ports = [] }) => ports.filter(({ hostPort }) => hostPort))
+}
+
+/** The pod network keeps the mappings until the sandbox stops, even while the kubelet is down. */
+function mappedHostPorts(network: NetworkClient, recorder: EventRecorder): HostPorts {
+  async function open(pod: Pod): Promise<void> {
+    const mappings = hostPortsOf(pod).map(({ protocol = 'TCP', hostIP = '', hostPort = 0, containerPort }) => ({
+      protocol,
+      hostIP,
+      hostPort,
+      containerPort,
+    }))
+    if (mappings.length === 0) return
+    const failures = await network
+      .request('hostPorts', { uid: pod.metadata.uid ?? '', mappings })
+      .catch((error) => [{ address: 'hostPorts', message: messageOf(error) }])
+    for (const { address, message } of failures)
+      recorder.event(podReference(pod), 'Warning', 'FailedToBindAddress', `Cannot serve ${address} on this machine: ${message}`)
+  }
+  return { open: (pod) => void open(pod), close() {}, async terminate() {} }
+}
+
+/** A port is opened only after the pod listens, so that a program that binds every address of the machine finds none taken. */
+function forwardedHostPorts({ context, node, nodeIp, forwarder, prober, recorder }: HostPortsOptions): HostPorts {
   const { clock, signal } = context
   const pods = new Map<string, Opened>()
   const balancer = createBalancer(context.random.fork('host-ports'))
@@ -71,8 +101,7 @@ export function createHostPorts({ context, node, nodeIp, forwarder, prober, reco
     forwards.push(...own)
     for (const problem of await apply()) if (own.includes(problem.forward)) failed(opened, problem, hostIP)
   }
-  const isAny = (hostIP: string | undefined): boolean => !hostIP || hostIP === '0.0.0.0'
-  const addressesOf = (hostIP: string | undefined): string[] => (isAny(hostIP) ? [...new Set([nodeIp, loopback])] : [hostIP ?? ''])
+  const addressesOf = (hostIP: string | undefined): string[] => (isAnyAddress(hostIP) ? [...new Set([nodeIp, loopback])] : [hostIP ?? ''])
   const apply = () =>
     forwarder.apply(
       [...pods.values()].flatMap(({ forwards }) => forwards),
@@ -81,14 +110,15 @@ export function createHostPorts({ context, node, nodeIp, forwarder, prober, reco
   function failed({ pod, forwards }: Opened, { forward, code, message }: ForwardProblem, hostIP: string | undefined): void {
     forwards.splice(forwards.indexOf(forward), 1)
     // A program that listens on all addresses has the port itself; and one of the nodes of this machine has the shared address.
-    const isServed = code === 'EADDRINUSE' && (forward.targets[0]?.port === forward.port || (isAny(hostIP) && forward.ip === loopback))
+    const isServed =
+      code === 'EADDRINUSE' && (forward.targets[0]?.port === forward.port || (isAnyAddress(hostIP) && forward.ip === loopback))
     if (!isServed)
       recorder.event(podReference(pod), 'Warning', 'FailedToBindAddress', `Cannot serve ${forwardKey(forward)} on this machine: ${message}`)
   }
   return {
     open(pod, ip) {
       const uid = pod.metadata.uid ?? ''
-      const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []).filter(({ hostPort }) => hostPort)
+      const ports = hostPortsOf(pod)
       if (!ports.length || pods.has(uid) || pod.spec?.hostNetwork) return
       const opened: Opened = { pod, forwards: [] }
       pods.set(uid, opened)

@@ -1,6 +1,7 @@
 /** The Forwarder port: makes the machine forward by a table. */
 import type { Balancer } from './balancer.js'
 import type { Forward } from './forward.js'
+import type { NetworkClient } from './protocol.js'
 
 /** An address that could not be served. */
 export interface ForwardProblem {
@@ -11,6 +12,8 @@ export interface ForwardProblem {
 }
 
 export interface Forwarder {
+  /** Set where pods have network namespaces. It maps hostPorts, and no table is applied. */
+  readonly podNetwork?: NetworkClient
   /**
    * From now on exactly these are forwarded; connections that exist go on. Resolves when all that can listen does.
    * What could not be is returned and tried again with the next table.

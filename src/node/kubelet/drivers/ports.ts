@@ -1,6 +1,9 @@
 /** The real ports of a kubelet, as its configuration asks for them. */
+import { connectNetwork } from '../../network/drivers/client.js'
+import { nodeDialer } from '../../network/drivers/dial.js'
 import { createUserspaceForwarder } from '../../network/drivers/userspace.js'
 import { createSimulatedForwarder } from '../../network/forwarder.js'
+import { networkSocketOf } from '../../network/protocol.js'
 import { openRuntime } from '../../runtime/drivers/catalog.js'
 import type { KubeletPorts } from '../actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'
@@ -11,8 +14,13 @@ import { createFileVolumes } from './volumes.js'
 export const kubeletPorts: KubeletPorts = {
   runtime: (config, context) => openRuntime(config, context),
   volumes: (config) => (config.runtime === 'sim' ? createSimulatedVolumes() : createFileVolumes()),
-  prober: (config) => (config.runtime === 'sim' ? createSimulatedProber() : createProber()),
+  prober({ runtime, socket = '', node }) {
+    if (runtime === 'sim') return createSimulatedProber()
+    return runtime === 'process' ? createProber() : createProber(nodeDialer(networkSocketOf(socket), node))
+  },
   createPodKey,
-  forwarder: ({ runtime }, { clock }) =>
-    runtime === 'sim' ? createSimulatedForwarder() : createUserspaceForwarder({ now: () => clock.monotonic() }),
+  forwarder({ runtime, socket = '' }, { clock }) {
+    if (runtime === 'process') return createUserspaceForwarder({ now: () => clock.monotonic() })
+    return { ...createSimulatedForwarder(), ...(runtime === 'sim' ? {} : { podNetwork: connectNetwork(networkSocketOf(socket)) }) }
+  },
 }

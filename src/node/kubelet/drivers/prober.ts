@@ -1,146 +1,136 @@
-/**
- * The Prober port on sockets: HTTP, TCP and gRPC health checks from the node's own network. Node's HTTP modules are loaded
- * at the first probe that speaks it: few pods have one, and every kubelet's start would pay.
- */
-import { connect } from 'node:net'
+/** The Prober port on sockets: HTTP, TCP and gRPC checks. Node's HTTP modules are loaded on first use, to keep the kubelet's start short. */
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { isIP, type Socket } from 'node:net'
+import { type Dial, dialHost } from '../../network/drivers/dial.js'
+import type { Address } from '../../network/protocol.js'
 import type { Answer, HttpRequest, Prober } from '../probes.js'
 
 const redirectsMax = 10
 const bodyBytesMax = 10 * 1024
+const userAgent = 'kube-probe/1.36'
 
-/** A Prober that asks over real connections. */
-export function createProber(): Prober {
-  return { http: (request) => askHttp(request, 0), tcp: askTcp, grpc: askGrpc }
-}
+type Connect = (address: Address) => Promise<Socket>
 
-async function askHttp(target: HttpRequest, redirects: number): Promise<Answer> {
-  const { scheme, host, port, path, headers, timeoutMs } = target
-  const { request: send } = await (scheme === 'https' ? import('node:https') : import('node:http'))
-  const url = `${scheme}://${host}:${port}${path}`
-  return new Promise((resolve) => {
-    const fail = (message: string) => resolve({ ok: false, message: `Get "${url}": ${message}` })
-    const all: Record<string, string> = { 'user-agent': 'kube-probe/1.36', accept: '*/*', connection: 'close' }
-    for (const { name, value } of headers) all[name.toLowerCase()] = value
-    const request = send({ host, port, path, headers: all, rejectUnauthorized: false, agent: false }, (response) => {
-      const status = response.statusCode ?? 0
-      const location = response.headers.location
-      if (status >= 300 && status < 400 && location) {
-        response.resume()
-        clearTimeout(timer)
-        const to = new URL(location, url)
-        if (to.hostname !== host) return resolve({ ok: true, message: `Probe terminated redirects, Response body: ` })
-        if (redirects >= redirectsMax) return fail('stopped after 10 redirects')
-        return resolve(askHttp({ ...target, path: to.pathname + to.search, port: Number(to.port) || port }, redirects + 1))
-      }
-      let body = ''
-      response.on('data', (chunk: Buffer) => {
-        if (body.length < bodyBytesMax) body += String(chunk)
-      })
-      response.on('end', () => {
-        clearTimeout(timer)
-        resolve(
-          status >= 200 && status < 400
-            ? { ok: true, message: body }
-            : { ok: false, message: `HTTP probe failed with statuscode: ${status}` },
-        )
-      })
-    })
-    const timer = setTimeout(
-      () => request.destroy(new Error('context deadline exceeded (Client.Timeout exceeded while awaiting headers)')),
-      timeoutMs,
-    )
-    request.on('error', (error) => {
-      clearTimeout(timer)
-      fail(dialError(error, host, port))
-    })
-    request.end()
-  })
-}
-
-function askTcp({ host, port, timeoutMs }: { readonly host: string; readonly port: number; readonly timeoutMs: number }): Promise<Answer> {
-  return new Promise((resolve) => {
-    const socket = connect({ host, port })
-    const timer = setTimeout(() => socket.destroy(new Error(`dial tcp ${host}:${port}: i/o timeout`)), timeoutMs)
-    socket.once('connect', () => {
-      clearTimeout(timer)
-      socket.destroy()
-      resolve({ ok: true, message: '' })
-    })
-    socket.once('error', (error) => {
-      clearTimeout(timer)
-      resolve({ ok: false, message: dialError(error, host, port) })
-    })
-  })
-}
-
-/** A unary call by hand: one length-prefixed HealthCheckRequest, one HealthCheckResponse whose field 1 is the status. */
-async function askGrpc({
-  host,
-  port,
-  service,
-  timeoutMs,
-}: {
-  readonly host: string
-  readonly port: number
-  readonly service: string
-  readonly timeoutMs: number
-}): Promise<Answer> {
-  const { connect: connectHttp2 } = await import('node:http2')
-  return new Promise((resolve) => {
-    const session = connectHttp2(`http://${host}:${port}`)
-    const done = (answer: Answer) => {
-      clearTimeout(timer)
-      session.destroy()
-      resolve(answer)
+/** A Prober whose connections are made by `dial`. It never rejects: every error is a failed check. */
+export function createProber(dial: Dial = dialHost): Prober {
+  /** Runs a check under its deadline, then closes its connections. */
+  async function attempt(
+    { host, port, timeoutMs }: Address & { readonly timeoutMs: number },
+    messages: { readonly timeout: string; readonly errorPrefix: string },
+    check: (connect: Connect) => Promise<Answer>,
+  ): Promise<Answer> {
+    const over = new AbortController()
+    const connect: Connect = async (address) => {
+      const socket = await dial(address, over.signal)
+      if (over.signal.aborted) socket.destroy()
+      over.signal.addEventListener('abort', () => socket.destroy())
+      return socket
     }
-    const timer = setTimeout(
-      () =>
-        done({
-          ok: false,
-          message: `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s: context deadline exceeded`,
-        }),
-      timeoutMs,
-    )
-    session.on('error', (error) => done({ ok: false, message: `error: ${dialError(error, host, port)}` }))
+    let timer: NodeJS.Timeout | undefined
+    const late = new Promise<Answer>((resolve) => (timer = setTimeout(resolve, timeoutMs, { ok: false, message: messages.timeout })))
+    try {
+      return await Promise.race([check(connect), late])
+    } catch (error) {
+      return { ok: false, message: messages.errorPrefix + dialError(error as Error, host, port) }
+    } finally {
+      clearTimeout(timer)
+      over.abort()
+    }
+  }
+  return {
+    http(target) {
+      const errorPrefix = `Get "${urlOf(target)}": `
+      const timeout = `${errorPrefix}context deadline exceeded (Client.Timeout exceeded while awaiting headers)`
+      return attempt(target, { timeout, errorPrefix }, (connect) => checkHttp(connect, target))
+    },
+    tcp: (target) =>
+      attempt(target, { timeout: `dial tcp ${target.host}:${target.port}: i/o timeout`, errorPrefix: '' }, async (connect) => {
+        await connect(target)
+        return { ok: true, message: '' }
+      }),
+    grpc(target) {
+      const timeout = `timeout: failed to connect service "${target.host}:${target.port}" within ${target.timeoutMs / 1000}s: context deadline exceeded`
+      return attempt(target, { timeout, errorPrefix: 'error: ' }, (connect) => checkGrpc(connect, target))
+    },
+  }
+}
+
+const urlOf = ({ scheme, host, port, path }: HttpRequest): string => `${scheme}://${host}:${port}${path}`
+
+async function checkHttp(connect: Connect, first: HttpRequest): Promise<Answer> {
+  let target = first
+  for (let redirects = 0; redirects < redirectsMax; redirects++) {
+    const response = await get(connect, target)
+    const { statusCode: status = 0, headers } = response
+    if (status < 200 || status >= 400) return { ok: false, message: `HTTP probe failed with statuscode: ${status}` }
+    if (status < 300) return { ok: true, message: String(await readBody(response)) }
+    const to = headers.location ? new URL(headers.location, urlOf(target)) : undefined
+    if (to?.hostname !== target.host) return { ok: true, message: `Probe terminated redirects, Response body: ${await readBody(response)}` }
+    const scheme = to.protocol === 'https:' ? 'https' : 'http'
+    target = { ...target, scheme, path: to.pathname + to.search, port: Number(to.port) || (scheme === 'https' ? 443 : 80) }
+  }
+  throw new Error(`stopped after ${redirectsMax} redirects`)
+}
+
+async function get(connect: Connect, { scheme, host, port, path, headers: custom }: HttpRequest): Promise<IncomingMessage> {
+  const { request } = await import('node:http')
+  const tls = scheme === 'https' ? await import('node:tls') : undefined
+  const headers: Record<string, string> = { host: `${host}:${port}`, 'user-agent': userAgent, accept: '*/*', connection: 'close' }
+  for (const { name, value } of custom) headers[name.toLowerCase()] = value
+  const socket = await connect({ host, port })
+  const createConnection = () => tls?.connect({ socket, rejectUnauthorized: false, ...(isIP(host) ? {} : { servername: host }) }) ?? socket
+  const sent = request({ path: path.replace(/[^!-~]+/g, encodeURI), headers, createConnection }).on('error', () => {})
+  return (await once(sent.end(), 'response'))[0]
+}
+
+async function readBody(stream: AsyncIterable<Buffer>): Promise<Buffer> {
+  let body = Buffer.alloc(0)
+  for await (const chunk of stream) {
+    body = Buffer.concat([body, chunk])
+    if (body.length >= bodyBytesMax) break
+  }
+  return body.subarray(0, bodyBytesMax)
+}
+
+/** A length-prefixed HealthCheckRequest, whose field 1 is the service's name. */
+function healthCheckRequest(service: string): Buffer {
+  const name = Buffer.from(service)
+  const head = [0, 0, 0, 0, 0, ...(name.length > 0 ? [0x0a] : [])]
+  for (let rest = name.length; rest > 0; rest >>= 7) head.push(rest > 0x7f ? (rest & 0x7f) | 0x80 : rest)
+  const message = Buffer.concat([Buffer.from(head), name])
+  message.writeUInt32BE(message.length - 5, 1)
+  return message
+}
+
+async function checkGrpc(connect: Connect, { host, port, service }: Address & { readonly service: string }): Promise<Answer> {
+  const http2 = await import('node:http2')
+  const socket = await connect({ host, port })
+  const session = http2.connect(`http://${host}:${port}`, { createConnection: () => socket }).on('error', () => {})
+  try {
     const stream = session.request({
       ':method': 'POST',
       ':path': '/grpc.health.v1.Health/Check',
       'content-type': 'application/grpc',
       te: 'trailers',
-      'user-agent': 'kube-probe/1.36',
+      'user-agent': userAgent,
     })
-    const name = Buffer.from(service)
-    const message = name.length ? Buffer.concat([Buffer.from([0x0a, name.length]), name]) : Buffer.alloc(0)
-    const head = Buffer.alloc(5)
-    head.writeUInt32BE(message.length, 1)
-    stream.end(Buffer.concat([head, message]))
-    const parts: Buffer[] = []
-    let failure = ''
-    const status = (headers: Record<string, unknown>) => {
-      if (headers['grpc-status'] !== undefined && headers['grpc-status'] !== '0')
-        failure = `rpc error: code = ${String(headers['grpc-status'])} desc = ${String(headers['grpc-message'] ?? '')}`
-    }
-    stream.on('response', status)
-    stream.on('trailers', status)
-    stream.on('data', (chunk: Buffer) => parts.push(chunk))
-    stream.on('error', (error) => done({ ok: false, message: `error: ${error.message}` }))
-    stream.on('end', () => {
-      const body = Buffer.concat(parts)
-      const serving = body.length >= 7 && body[5] === 0x08 ? body[6] : 0
-      if (failure) return done({ ok: false, message: `error: ${failure}` })
-      done(
-        serving === 1
-          ? { ok: true, message: 'service healthy' }
-          : {
-              ok: false,
-              message: `service unhealthy (responded with "${['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'][serving ?? 0] ?? 'UNKNOWN'}")`,
-            },
-      )
-    })
-  })
+    const headers: Record<string, string> = {}
+    for (const event of ['response', 'trailers']) stream.on(event, (received) => Object.assign(headers, received))
+    const body = await readBody(stream.end(healthCheckRequest(service)))
+    const { 'grpc-status': code = '0', 'grpc-message': description = '' } = headers
+    if (code !== '0') throw new Error(`rpc error: code = ${code} desc = ${description}`)
+    // Field 1 of HealthCheckResponse.
+    const status = (body[5] === 0x08 && ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'][body[6] ?? 0]) || 'UNKNOWN'
+    return status === 'SERVING'
+      ? { ok: true, message: 'service healthy' }
+      : { ok: false, message: `service unhealthy (responded with "${status}")` }
+  } finally {
+    session.destroy()
+  }
 }
 
-/** As Go words the failures of a connection that users know best. */
+/** Go's wording of the common connection errors. */
 function dialError(error: Error & { code?: string }, host: string, port: number): string {
   switch (error.code) {
     case 'ECONNREFUSED':

@@ -12,6 +12,8 @@ export interface NamespaceSockets {
   connect(address: Address): Promise<Socket>
   listen(address: Address): Promise<Server>
   bindUdp(address: Address): Promise<UdpSocket>
+  /** Starts the helper ahead of its use. */
+  prepare(): void
   /** Stops the helper. Sockets stay open. */
   close(): void
 }
@@ -63,6 +65,10 @@ export function namespaceSockets(namespace: string, idleMs = 120_000): Namespace
     connect: async (address) => Object.assign(await open<Socket>('connect', address), { allowHalfOpen: true }),
     listen: (address) => open('listen', address),
     bindUdp: (address) => open('udp', address),
+    prepare() {
+      helper ??= start()
+      helper.idle.refresh()
+    },
     close,
   }
 }

@@ -78,6 +78,8 @@ export async function openNodeNetwork(directory: string, router: Router, address
     async connectPod(podLink, address, pid) {
       await addLink(podLink, parentEnd(podLink, addresses.ip, address, pid))
       await ip(`/proc/${pid}/ns/net`, childEnd(address, addresses.ip))
+      // The helper's start must not count against the timeout of the pod's first probe.
+      sockets.prepare()
     },
     setRules: batched(async (versions: NodeRules[]) => {
       const { services, policies } = versions.at(-1) as NodeRules

@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import type { Address } from '../protocol.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
 
-type Sockets = Omit<NamespaceSockets, 'close'>
+type Sockets = Omit<NamespaceSockets, 'prepare' | 'close'>
 
 /** Where a relay leads at the moment. */
 export type Destination = () => { readonly sockets: Sockets; readonly address: Address }

@@ -1,0 +1,35 @@
+/** How components on the host open TCP connections, given that pod addresses may not exist in the host's network. */
+import { lookup } from 'node:dns/promises'
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import { contains, parseCidr } from '../ipam.js'
+import type { Address } from '../protocol.js'
+import { dialPodNetwork } from './client.js'
+
+/** The signal cancels only the attempt. The caller closes the socket. */
+export type Dial = (address: Address, signal?: AbortSignal) => Promise<Socket>
+
+export const dialHost: Dial = async ({ host, port }, signal) => {
+  const socket = connect({ host, port, noDelay: true }).on('error', () => {})
+  try {
+    await once(socket, 'connect', signal ? { signal } : {})
+    return socket
+  } catch (error) {
+    socket.destroy()
+    throw error
+  }
+}
+
+/** Dials from a node's namespace, as its kubelet does. Names are resolved on the host. */
+export function nodeDialer(socket: string, node: string): Dial {
+  return async ({ host, port }, signal) => dialPodNetwork(socket, { node, host: (await lookup(host, 4)).address, port }, signal)
+}
+
+/** Dials the cluster's ranges in the pod network, and every other address on the host. */
+export function controlPlaneDialer({ socket, ranges }: { readonly socket: string; readonly ranges: readonly string[] }): Dial {
+  const cidrs = ranges.map(parseCidr)
+  return async ({ host, port }, signal) => {
+    const inside = (await lookup(host, { all: true })).find(({ address }) => cidrs.some((cidr) => contains(cidr, address)))
+    return inside ? dialPodNetwork(socket, { host: inside.address, port }, signal) : dialHost({ host, port }, signal)
+  }
+}
