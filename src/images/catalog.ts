@@ -1,0 +1,57 @@
+/** The list of a store's images and their names, as data. */
+import { CodedError } from '../base/errors.js'
+import { type ImageContent, sizeOf } from './manifest.js'
+import { formatReference, parseReference } from './reference.js'
+import type { Image } from './types.js'
+
+export interface ImageName {
+  /** As formatReference() writes it. */
+  readonly name: string
+  readonly imported: boolean
+}
+
+export interface ImageRecord extends ImageContent {
+  readonly names: readonly ImageName[]
+}
+
+export type Catalog = readonly ImageRecord[]
+
+export const isTag = ({ name }: ImageName): boolean => !name.includes('@')
+
+export function toImage(record: ImageRecord): Image {
+  const { id, names, layers: _, ...details } = record
+  return {
+    id,
+    repoTags: names.filter(isTag).map(({ name }) => name),
+    repoDigests: names.filter((one) => !isTag(one)).map(({ name }) => name),
+    size: sizeOf(record),
+    imported: names.some(({ imported }) => imported),
+    ...details,
+  }
+}
+
+/** Finds an image by name, or by at least 12 digits of its id; `name` is absent in the second case. */
+export function findImage(catalog: Catalog, reference: string): { record: ImageRecord; name?: ImageName } | undefined {
+  const wanted = formatReference(parseReference(reference))
+  for (const record of catalog) {
+    const name = record.names.find((one) => one.name === wanted)
+    if (name !== undefined) return { record, name }
+  }
+  const digits = /^(?:sha\d+:)?([a-f0-9]{12,})$/.exec(reference)?.[1]
+  const [record, another] = digits === undefined ? [] : catalog.filter(({ id }) => id.includes(`:${digits}`))
+  if (another !== undefined) throw new CodedError('InvalidImageName', `more than one image id starts with ${digits}`)
+  return record && { record }
+}
+
+export function withoutNames(catalog: Catalog, names: readonly ImageName[]): Catalog {
+  const dropped = new Set(names.map(({ name }) => name))
+  return catalog.map((record) => ({ ...record, names: record.names.filter(({ name }) => !dropped.has(name)) }))
+}
+
+/** Puts the image first, and moves `names` to it from any other image. */
+export function withImage(catalog: Catalog, content: ImageContent, names: readonly ImageName[]): readonly [ImageRecord, ...Catalog] {
+  const others = withoutNames(catalog, names)
+  const merged = new Map([...(others.find(({ id }) => id === content.id)?.names ?? []), ...names].map((one) => [one.name, one]))
+  const sorted = [...merged.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+  return [{ ...content, names: sorted }, ...others.filter(({ id }) => id !== content.id)]
+}

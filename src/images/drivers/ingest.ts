@@ -1,0 +1,154 @@
+/** Brings images into a store from registries and archives. An image enters the catalog only after all of its layers have been checked. */
+import { rm } from 'node:fs/promises'
+import { CodedError, codeOf } from '../../base/errors.js'
+import { findImage, type ImageName, type ImageRecord, withImage } from '../catalog.js'
+import { type ImageContent, invalidImage, type Layer, sizeOf, tooLarge } from '../manifest.js'
+import { formatReference, type Reference } from '../reference.js'
+import type { PullOptions, TransferOptions } from '../types.js'
+import { Archive, archiveBytes, importedNames } from './archive.js'
+import { forEachLimited, type KeyedMutex } from './concurrency.js'
+import { applyLayers } from './layers.js'
+import type { Layout } from './layout.js'
+import { Repository } from './repository.js'
+import type { RootfsWriter } from './rootfs-writer.js'
+import type { Session } from './session.js'
+import { endpointsFor, type Settings } from './settings.js'
+import type { Chunks } from './tar.js'
+
+/** What one call of the store works with. */
+export interface Operation extends TransferOptions {
+  readonly settings: Settings
+  readonly layout: Layout
+  readonly session: Session
+  readonly mutex: KeyedMutex
+  readonly signal: AbortSignal
+}
+
+interface Candidate {
+  readonly content: ImageContent
+  readonly names: readonly ImageName[]
+  readonly unpack: boolean
+  /** Adds a missing layer to the store's blobs. */
+  fetch(layer: Layer): Promise<void>
+}
+
+const parallelDownloads = 3
+
+/** Tries each mirror and the registry in turn. The error lists every failure and has the code of the last. */
+export async function pullImage(operation: Operation, reference: Reference, options: PullOptions): Promise<ImageRecord> {
+  const { settings, signal } = operation
+  const failures: string[] = []
+  let code = 'RegistryUnavailable'
+  for (const endpoint of endpointsFor(reference.registry, settings)) {
+    try {
+      const repository = new Repository(endpoint, reference, options.credentials ?? [], settings, signal)
+      return await pullFrom(operation, repository, reference, options.unpack === true)
+    } catch (error) {
+      if (!(error instanceof CodedError) || signal.aborted) throw error
+      failures.push(endpoint.isMirror ? `mirror: ${error.message}` : error.message)
+      code = error.code
+    }
+  }
+  throw new CodedError(code, failures.join('; ') || `TROUPE_REGISTRY_MIRRORS turns off pulls from ${reference.registry}`)
+}
+
+async function pullFrom(operation: Operation, repository: Repository, reference: Reference, unpack: boolean): Promise<ImageRecord> {
+  const { layout, session, onProgress } = operation
+  const nameWith = (digest: string) => formatReference({ ...reference, digest })
+  const cached = findImage(layout.readCatalog(), formatReference(reference))?.record
+  if (cached !== undefined && layout.isComplete(cached)) {
+    const current = await repository.currentDigest()
+    if (current !== undefined && cached.names.some(({ name }) => name === nameWith(current))) return cached
+  }
+  const { digest, content } = await repository.resolve()
+  const fetch = async (layer: Layer) => {
+    const path = session.temporaryPath()
+    try {
+      await repository.download(layer, path, (bytes) => onProgress?.({ phase: 'download', item: layer.digest, bytes, total: layer.size }))
+      await layout.addBlob(layer.digest, path)
+    } finally {
+      await rm(path, { force: true })
+    }
+  }
+  const names = [formatReference(reference), nameWith(digest)].map((name) => ({ name, imported: false }))
+  return admit(operation, { content, names, unpack, fetch })
+}
+
+export async function importArchive(operation: Operation, source: string | Chunks, tag: string | undefined): Promise<ImageRecord[]> {
+  const { layout, session, settings } = operation
+  const staging = session.temporaryPath()
+  try {
+    const archive = await Archive.stage(archiveBytes(source, operation), staging, settings.maxImageBytes)
+    const images = await archive.images(settings.platform)
+    const count = new Set(images.map(({ content }) => content.id)).size
+    if (count === 0) throw invalidImage('the archive holds no image')
+    if (count > 1 && tag !== undefined) throw new CodedError('InvalidOption', `one tag cannot name the archive's ${count} images`)
+    const candidates = images.map(
+      (image): Candidate => ({
+        content: image.content,
+        names: importedNames(image, tag).map((name) => ({ name, imported: true })),
+        unpack: false,
+        fetch: ({ digest }) => layout.addBlob(digest, archive.pathOf(digest)),
+      }),
+    )
+    const records = new Map<string, ImageRecord>()
+    for (const candidate of candidates) records.set(candidate.content.id, await admit(operation, candidate))
+    return [...records.values()]
+  } finally {
+    await rm(staging, { recursive: true, force: true })
+  }
+}
+
+async function admit(operation: Operation, candidate: Candidate): Promise<ImageRecord> {
+  const { layout, session, settings, mutex, signal } = operation
+  const { content, names } = candidate
+  if (sizeOf(content) > settings.maxImageBytes) throw tooLarge('the image', settings.maxImageBytes)
+  const unpin = await session.locked(() => session.pin([content.id, ...content.layers.map(({ digest }) => digest)]))
+  try {
+    return await mutex.run(`image ${content.id}`, signal, async () => {
+      // The same id means the same files, however the layers are compressed.
+      const existing = layout.readCatalog().find((record) => record.id === content.id && layout.isComplete(record))
+      if (existing === undefined) await addLayers(operation, candidate)
+      return session.locked(() => {
+        const catalog = withImage(layout.readCatalog(), existing ?? content, names)
+        layout.writeCatalog(session, catalog)
+        return catalog[0]
+      })
+    })
+  } finally {
+    unpin()
+  }
+}
+
+async function addLayers(operation: Operation, { content, unpack, fetch }: Candidate): Promise<void> {
+  const { layout, mutex, signal } = operation
+  await forEachLimited(content.layers, parallelDownloads, (layer) =>
+    mutex.run(`blob ${layer.digest}`, signal, async () => {
+      if (!layout.hasBlob(layer)) await fetch(layer)
+    }),
+  )
+  // Unpacking makes the same checks, which saves a pass.
+  await (unpack && !layout.hasRootfs(content.id) ? unpackImage(operation, content) : readLayers(operation, content))
+}
+
+/** Unpacks a pinned image unless that has been done. */
+export function unpackImage(operation: Operation, content: ImageContent): Promise<void> {
+  const { layout, session, mutex, signal } = operation
+  return mutex.run(`rootfs ${content.id}`, signal, async () => {
+    if (!layout.hasRootfs(content.id)) await layout.addRootfs(session, content.id, (writer) => readLayers(operation, content, writer))
+  })
+}
+
+async function readLayers(
+  { layout, settings, signal, onProgress }: Operation,
+  { layers }: ImageContent,
+  writer?: RootfsWriter,
+): Promise<void> {
+  try {
+    await applyLayers(layers, { pathOf: (digest) => layout.blobPath(digest), maxBytes: settings.maxImageBytes, writer, signal, onProgress })
+  } catch (error) {
+    // If the damage happened on our own disk, the next pull must fetch the layer again.
+    if (codeOf(error) === 'InvalidImage' && !signal.aborted) await layout.dropDamagedBlobs(layers)
+    throw error
+  }
+}

@@ -1,0 +1,67 @@
+/** The store's settings from options and environment variables, and the endpoints to try for a registry. */
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { CodedError } from '../../base/errors.js'
+import { limits } from '../manifest.js'
+import { canonicalRegistry } from '../reference.js'
+import type { Environment, ImageStoreOptions } from '../types.js'
+
+export interface Settings {
+  readonly dir: string
+  readonly maxImageBytes: number
+  readonly platform: string
+  /** A mirror without a URL is `off`. */
+  readonly mirrors: readonly { readonly registry: string; readonly url?: URL }[]
+  readonly insecureRegistries: readonly string[]
+  readonly env: Environment
+}
+
+export interface Endpoint {
+  /** The scheme and host; a path is a prefix for repository names. */
+  readonly url: URL
+  readonly isMirror: boolean
+}
+
+/** Node's names of architectures, where Go's differ. */
+const goArchitectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' }
+export const hostArchitecture: string = goArchitectures[process.arch] ?? process.arch
+
+export const listOf = (text: string | undefined): string[] => (text ?? '').split(/[\s,]+/).filter((item) => item !== '')
+export const homeOf = (env: Environment): string => env['HOME'] || homedir()
+export const isLoopback = ({ hostname }: URL): boolean => /^(?:localhost|127(?:[.]\d+){3}|\[::1\])$/.test(hostname)
+
+/** Throws 'InvalidOption'. */
+export function readSettings({ dir, mirrors, maxImageBytes, env = process.env, ...unknown }: ImageStoreOptions): Settings {
+  for (const name of Object.keys(unknown)) throw new CodedError('InvalidOption', `unknown image store option "${name}"`)
+  const maxBytes = maxImageBytes ?? Number(env['TROUPE_IMAGE_MAX_BYTES'] || limits.imageBytes)
+  if (!Number.isSafeInteger(maxBytes) || maxBytes <= 0)
+    throw new CodedError('InvalidOption', 'maxImageBytes (TROUPE_IMAGE_MAX_BYTES) must be a positive whole number of bytes')
+  return {
+    // The period keeps it apart from the data directory of a cluster named "images".
+    dir: resolve(dir || env['TROUPE_IMAGE_DIR'] || join(env['XDG_DATA_HOME'] || join(homeOf(env), '.local/share'), 'troupe/.images')),
+    maxImageBytes: maxBytes,
+    platform: `linux/${hostArchitecture}`,
+    mirrors: listOf(mirrors ?? env['TROUPE_REGISTRY_MIRRORS']).map(parseMirror),
+    insecureRegistries: listOf(env['TROUPE_INSECURE_REGISTRIES']),
+    env,
+  }
+}
+
+function parseMirror(text: string): Settings['mirrors'][number] {
+  if (text.includes('@')) throw new CodedError('InvalidOption', "a mirror's credentials belong in Docker's config.json, not in its URL")
+  const [, registry = '', target = ''] = /^(\*|[^=/*]+)=(off|https?:\/\/.+)$/.exec(text) ?? []
+  if (target === 'off') return { registry: canonicalRegistry(registry) }
+  if (URL.canParse(target)) return { registry: canonicalRegistry(registry), url: new URL(target) }
+  throw new CodedError('InvalidOption', `invalid registry mirror ${JSON.stringify(text)}: expected REGISTRY=URL, *=URL or REGISTRY=off`)
+}
+
+/** The registry's mirrors, the wildcard mirrors, then the registry itself unless a wildcard or `off` applies. `*` leaves loopback alone. */
+export function endpointsFor(registry: string, { mirrors }: Settings): Endpoint[] {
+  const address = `https://${registry === 'docker.io' ? 'registry-1.docker.io' : registry}`
+  if (!URL.canParse(address)) throw new CodedError('InvalidImageName', `${registry} is not a valid registry address`)
+  const origin = new URL(address)
+  const wildcards = mirrors.filter((mirror) => mirror.registry === '*' && !isLoopback(origin))
+  const matching = [...mirrors.filter((mirror) => mirror.registry === registry), ...wildcards]
+  const endpoints = matching.flatMap(({ url }) => (url === undefined ? [] : [{ url, isMirror: true }]))
+  return wildcards.length > 0 || endpoints.length < matching.length ? endpoints : [...endpoints, { url: origin, isMirror: false }]
+}

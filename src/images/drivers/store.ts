@@ -1,0 +1,206 @@
+/** The image store: content-addressed, shared by a user's clusters, and safe to use from several processes at once. */
+import { setMaxListeners } from 'node:events'
+import { CodedError, codeOf } from '../../base/errors.js'
+import { type Catalog, findImage, isTag, toImage, withoutNames } from '../catalog.js'
+import { parseReference } from '../reference.js'
+import type {
+  Image,
+  ImageLease,
+  ImageRemoval,
+  ImageStore,
+  ImageStoreOptions,
+  ImportOptions,
+  PullOptions,
+  TransferOptions,
+} from '../types.js'
+import { KeyedMutex } from './concurrency.js'
+import { keyOf, storeError } from './files.js'
+import { importArchive, type Operation, pullImage, unpackImage } from './ingest.js'
+import { Layout } from './layout.js'
+import { removeTree } from './ownership.js'
+import { Session } from './session.js'
+import { readSettings, type Settings } from './settings.js'
+
+/** Opens the user's image store. Its directory is created on the first write. Throws 'InvalidOption'. */
+export function openImageStore(options: ImageStoreOptions = {}): ImageStore {
+  return new LocalImageStore(readSettings(options))
+}
+
+const notInStore = () => new CodedError('ImageNotFound', 'it is not in the image store')
+
+class LocalImageStore implements ImageStore {
+  readonly dir: string
+  readonly #settings: Settings
+  readonly #layout: Layout
+  readonly #mutex = new KeyedMutex()
+  readonly #running = new Map<AbortController, Promise<unknown>>()
+  #session: Promise<Session> | undefined
+  #closed: Promise<void> | undefined
+
+  constructor(settings: Settings) {
+    this.dir = settings.dir
+    this.#settings = settings
+    this.#layout = new Layout(settings.dir)
+  }
+
+  async get(reference: string): Promise<Image | undefined> {
+    const found = this.#read(() => this.#find(reference))
+    return found && toImage(found.record)
+  }
+
+  async list(): Promise<Image[]> {
+    const records = this.#read(() => this.#layout.readCatalog().filter((record) => this.#layout.isComplete(record)))
+    return records.map(toImage).sort((a, b) => (a.repoTags[0] ?? '').localeCompare(b.repoTags[0] ?? ''))
+  }
+
+  pull(reference: string, options: PullOptions = {}): Promise<Image> {
+    const { policy = 'Always' } = options
+    return this.#operate(`pull ${JSON.stringify(reference)}`, options, async (operation) => {
+      if (!['Always', 'IfNotPresent', 'Never'].includes(policy))
+        throw new CodedError('InvalidOption', 'the policy must be Always, IfNotPresent or Never')
+      const found = this.#find(reference)
+      if (!found && policy === 'Never') throw new CodedError('ErrImageNeverPull', 'it is not present with pull policy of Never')
+      const needsRegistry = !found || (policy === 'Always' && found.name?.imported === false)
+      const record = needsRegistry ? await pullImage(operation, parseReference(reference), options) : found.record
+      if (options.unpack && !this.#layout.hasRootfs(record.id)) await (await this.#lease(operation, record.id)).release()
+      return toImage(record)
+    })
+  }
+
+  import(archive: string | AsyncIterable<Uint8Array>, options: ImportOptions = {}): Promise<Image[]> {
+    return this.#operate(`import ${typeof archive === 'string' ? archive : 'the archive'}`, options, async (operation) => {
+      if (options.tag !== undefined && parseReference(options.tag).digest !== undefined)
+        throw new CodedError('InvalidImageName', 'a tag cannot contain a digest')
+      return (await importArchive(operation, archive, options.tag)).map(toImage)
+    })
+  }
+
+  acquire(reference: string, options: TransferOptions = {}): Promise<ImageLease> {
+    return this.#operate(`unpack ${JSON.stringify(reference)}`, options, (operation) => this.#lease(operation, reference))
+  }
+
+  remove(reference: string): Promise<ImageRemoval> {
+    return this.#operate(`remove ${JSON.stringify(reference)}`, {}, ({ session }) =>
+      this.#collect(session, (catalog, pinned) => {
+        const { record, name } = findImage(catalog, reference) ?? {}
+        if (record === undefined) throw notInStore()
+        if (name && record.names.some((other) => other !== name && isTag(other))) return withoutNames(catalog, [name])
+        if (pinned.has(keyOf(record.id))) throw new CodedError('ImageInUse', 'a container or a running pull is using it')
+        return catalog.filter((other) => other !== record)
+      }),
+    )
+  }
+
+  prune({ all }: { readonly all?: boolean | undefined } = {}): Promise<ImageRemoval> {
+    return this.#operate('prune images', {}, async ({ session }) => {
+      const removal = await this.#collect(session, (catalog, pinned) =>
+        catalog.filter((record) => pinned.has(keyOf(record.id)) || (!all && record.names.some(isTag) && this.#layout.isComplete(record))),
+      )
+      await Promise.all((await session.abandonedTemporaries()).map(removeTree))
+      return removal
+    })
+  }
+
+  close(): Promise<void> {
+    for (const controller of this.#running.keys()) controller.abort(new CodedError('ImageStoreClosed', 'the image store was closed'))
+    this.#closed ??= Promise.allSettled(this.#running.values()).then(async () => (await this.#session)?.close())
+    return this.#closed
+  }
+
+  #find(reference: string): ReturnType<typeof findImage> {
+    const found = findImage(this.#layout.readCatalog(), reference)
+    return found && this.#layout.isComplete(found.record) ? found : undefined
+  }
+
+  async #lease(operation: Operation, reference: string): Promise<ImageLease> {
+    const { session } = operation
+    const { record, unpin } = await session.locked(() => {
+      const found = this.#find(reference)
+      if (found === undefined) throw notInStore()
+      return { record: found.record, unpin: session.pin([found.record.id]) }
+    })
+    try {
+      await unpackImage(operation, record)
+      const { path, ownersPreserved, warnings } = this.#layout.rootfs(record.id)
+      return { image: toImage(record), rootfs: path, ownersPreserved, warnings, release: async () => unpin() }
+    } catch (error) {
+      unpin()
+      throw error
+    }
+  }
+
+  /** Reduces the catalog to what `keep` returns, and deletes the files that nothing needs any more. */
+  async #collect(session: Session, keep: (catalog: Catalog, pinned: ReadonlySet<string>) => Catalog): Promise<ImageRemoval> {
+    await session.dropDeadSessions()
+    const { before, after, bytes, trash } = await session.locked(() => {
+      const before = this.#layout.readCatalog()
+      const after = keep(before, session.pinned())
+      // Sweeping first makes room for the new catalog on a full disk.
+      const swept = this.#layout.sweep(session, after)
+      this.#layout.writeCatalog(session, after)
+      return { before, after, ...swept }
+    })
+    for (const path of trash) await removeTree(path)
+    const gone = (select: (catalog: Catalog) => string[]) => {
+      const kept = new Set(select(after))
+      return select(before).filter((item) => !kept.has(item))
+    }
+    return {
+      untagged: gone((catalog) => catalog.flatMap(({ names }) => names.map(({ name }) => name))),
+      deleted: gone((catalog) => catalog.map(({ id }) => id)),
+      reclaimedBytes: bytes,
+    }
+  }
+
+  #read<T>(read: () => T): T {
+    try {
+      return read()
+    } catch (error) {
+      throw error instanceof CodedError ? error : storeError(error, 'read the image store', this.dir)
+    }
+  }
+
+  /** Runs `work` with a session, and a signal that also aborts on close() and when the work ends, so that no request outlives it. */
+  async #operate<T>(action: string, options: TransferOptions, work: (operation: Operation) => Promise<T>): Promise<T> {
+    if (this.#closed) throw new CodedError('ImageStoreClosed', `cannot ${action}: the image store is closed`)
+    options.signal?.throwIfAborted()
+    const controller = new AbortController()
+    const { signal } = controller
+    const abort = () => controller.abort(options.signal?.reason)
+    setMaxListeners(0, signal)
+    options.signal?.addEventListener('abort', abort)
+    const result = this.#openSession().then((session) =>
+      work({ settings: this.#settings, layout: this.#layout, mutex: this.#mutex, session, signal, onProgress: options.onProgress }),
+    )
+    this.#running.set(controller, result)
+    try {
+      return await result
+    } catch (error) {
+      signal.throwIfAborted()
+      const failure = storeError(error, action, this.dir)
+      // Finished layers of a failed pull normally stay for the next attempt, but not on a full disk.
+      if (codeOf(failure) === 'DiskFull') await this.#session?.then((session) => this.#collect(session, (all) => all)).catch(() => {})
+      throw failure
+    } finally {
+      options.signal?.removeEventListener('abort', abort)
+      this.#running.delete(controller)
+      controller.abort()
+    }
+  }
+
+  #openSession(): Promise<Session> {
+    const open = async () => {
+      this.#layout.create()
+      const session = await Session.open(this.dir)
+      await session.dropDeadSessions()
+      // Leftovers that cannot be deleted must not block pulls; prune() reports them.
+      await Promise.allSettled((await session.abandonedTemporaries()).map(removeTree))
+      return session
+    }
+    this.#session ??= open().catch((error: unknown) => {
+      this.#session = undefined
+      throw error
+    })
+    return this.#session
+  }
+}

@@ -1,0 +1,88 @@
+/** Reads tar streams, plain or compressed with gzip or zstd. The libraries load on first use. */
+import { pipeline, Readable } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { invalidImage } from '../manifest.js'
+import { isSystemError } from './files.js'
+
+export type Chunks = AsyncIterable<Uint8Array>
+
+export interface TarHeader {
+  readonly name: string
+  readonly type: string | null
+  readonly linkname: string | null
+  readonly size: number
+  readonly mode: number
+  readonly uid: number
+  readonly gid: number
+  readonly mtime: Date
+  readonly pax: Readonly<Record<string, string>> | null
+}
+
+/** Passes chunks on after showing each to `observe`, which may throw. */
+export async function* observed(chunks: Chunks, observe: (chunk: Uint8Array) => void): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    observe(chunk)
+    yield chunk
+  }
+}
+
+/** Detects the compression from the first bytes: `docker save` archives have no media types, and registries' are often wrong. */
+export async function* decompress(chunks: Chunks): AsyncGenerator<Uint8Array> {
+  const rest = chunks[Symbol.asyncIterator]()
+  let head = Buffer.alloc(0)
+  async function* whole(): AsyncGenerator<Uint8Array> {
+    yield head
+    yield* { [Symbol.asyncIterator]: () => rest }
+  }
+  try {
+    while (head.length < 4) {
+      const { done, value } = await rest.next()
+      if (done) break
+      head = Buffer.concat([head, value])
+    }
+    const magic = head.toString('hex', 0, 4)
+    // pipeline() destroys the gunzip stream with any error, which then reaches the reader.
+    if (magic.startsWith('1f8b08')) yield* pipeline(Readable.from(whole()), createGunzip({ chunkSize: 1 << 18 }), () => {})
+    else if (/^(?:28b52ffd|5.2a4d18)$/.test(magic)) yield* unzstd(whole())
+    else yield* whole()
+  } finally {
+    await rest.return?.()
+  }
+}
+
+/** A push decodes all it is given at once, and 1 KiB can expand to 32 MiB. */
+const zstdSliceBytes = 1024
+
+async function* unzstd(chunks: Chunks): AsyncGenerator<Uint8Array> {
+  const { Decompress } = await import('fzstd')
+  const output: Uint8Array[] = []
+  const decoder = new Decompress((block) => {
+    if (block.length > 0) output.push(block)
+  })
+  for await (const chunk of chunks)
+    for (let offset = 0; offset < chunk.length; offset += zstdSliceBytes) {
+      decoder.push(chunk.subarray(offset, offset + zstdSliceBytes))
+      yield* output.splice(0)
+    }
+  decoder.push(new Uint8Array(0), true)
+  yield* output
+}
+
+/** Calls `visit` for each entry in turn; content that it does not read is skipped. Throws 'InvalidImage' for a damaged stream. */
+export async function readTar(chunks: Chunks, visit: (header: TarHeader, content: Chunks) => Promise<void>): Promise<void> {
+  const extract = (await import('tar-stream')).extract()
+  const source = Readable.from(chunks, { objectMode: false })
+  source.on('error', (error) => extract.destroy(error)).pipe(extract as unknown as NodeJS.WritableStream)
+  try {
+    for await (const entry of extract) {
+      await visit(entry.header as TarHeader, entry as Chunks)
+      entry.resume()
+    }
+  } catch (error) {
+    const cause = source.errored ?? error
+    throw cause instanceof CodedError || isSystemError(cause) ? cause : invalidImage(`truncated or damaged tar data: ${messageOf(cause)}`)
+  } finally {
+    source.destroy()
+  }
+}

@@ -1,0 +1,118 @@
+/** The image store's public types. */
+
+/** The defaults that an image sets for its containers. Unset strings are empty. */
+export interface ImageConfig {
+  readonly entrypoint: readonly string[]
+  readonly cmd: readonly string[]
+  readonly env: readonly string[]
+  /** `name` or `uid`, optionally followed by `:group` or `:gid`. */
+  readonly user: string
+  readonly workingDir: string
+  readonly stopSignal: string
+  readonly volumes: readonly string[]
+  readonly exposedPorts: readonly string[]
+  readonly labels: Readonly<Record<string, string>>
+}
+
+export interface Image {
+  /** The digest of the image's configuration. */
+  readonly id: string
+  /** Full names, such as `docker.io/library/nginx:latest`. */
+  readonly repoTags: readonly string[]
+  readonly repoDigests: readonly string[]
+  /** Bytes of the layers as downloaded or imported. */
+  readonly size: number
+  readonly created?: string
+  /** Such as `linux/amd64`. */
+  readonly platform: string
+  /** Whether one of its names came from an archive. Such a name is never looked up in a registry. */
+  readonly imported: boolean
+  readonly config: ImageConfig
+}
+
+/** As CRI's AuthConfig. */
+export interface RegistryCredential {
+  readonly username?: string | undefined
+  readonly password?: string | undefined
+  /** An OAuth 2 refresh token, exchanged at the registry's token server. */
+  readonly identityToken?: string | undefined
+  /** A bearer token, sent to the registry as it is. */
+  readonly registryToken?: string | undefined
+}
+
+export interface ImageProgress {
+  readonly phase: 'download' | 'read' | 'verify' | 'unpack'
+  /** A layer's digest, or the archive's path in the `read` phase. */
+  readonly item: string
+  readonly bytes: number
+  /** 0 when the size is unknown, as for a pipe. */
+  readonly total: number
+}
+
+export interface TransferOptions {
+  readonly signal?: AbortSignal | undefined
+  readonly onProgress?: ((progress: ImageProgress) => void) | undefined
+}
+
+export interface PullOptions extends TransferOptions {
+  /** As a container's imagePullPolicy. Default: `Always`. */
+  readonly policy?: 'Always' | 'IfNotPresent' | 'Never' | undefined
+  /** Tried in order, before those of Docker's config.json. */
+  readonly credentials?: readonly RegistryCredential[] | undefined
+  /** Also unpack the root filesystem, so that acquire() returns at once. */
+  readonly unpack?: boolean | undefined
+}
+
+export interface ImportOptions extends TransferOptions {
+  /** Replaces the names in the archive, which must then hold one image. */
+  readonly tag?: string | undefined
+}
+
+/** Keeps an image in the store until it is released, the store is closed, or this process ends. */
+export interface ImageLease {
+  readonly image: Image
+  /** All layers flattened into one directory. It is shared: do not write to it. */
+  readonly rootfs: string
+  /** False when this process cannot use some of the image's uids or gids. Those files belong to the current user. */
+  readonly ownersPreserved: boolean
+  /** File capabilities that could not be restored. */
+  readonly warnings: readonly string[]
+  release(): Promise<void>
+}
+
+export interface ImageRemoval {
+  readonly untagged: readonly string[]
+  /** Image ids. */
+  readonly deleted: readonly string[]
+  readonly reclaimedBytes: number
+}
+
+export interface ImageStoreOptions {
+  /** Default: $TROUPE_IMAGE_DIR, else $XDG_DATA_HOME/troupe/.images. */
+  readonly dir?: string | undefined
+  /** Comma-separated `REGISTRY=URL` pairs. Default: $TROUPE_REGISTRY_MIRRORS. */
+  readonly mirrors?: string | undefined
+  /** The largest image accepted, compressed or not. Default: $TROUPE_IMAGE_MAX_BYTES, else 32 GiB. */
+  readonly maxImageBytes?: number | undefined
+  /** Read settings from these variables instead of process.env. */
+  readonly env?: Environment | undefined
+}
+
+export type Environment = Readonly<Record<string, string | undefined>>
+
+/** A `reference` is a name with an optional tag or digest, or an image id. */
+export interface ImageStore {
+  readonly dir: string
+  get(reference: string): Promise<Image | undefined>
+  list(): Promise<Image[]>
+  pull(reference: string, options?: PullOptions): Promise<Image>
+  /** Adds the images of a `docker save` or OCI archive, given as a path or a stream. It may be compressed with gzip or zstd. */
+  import(archive: string | AsyncIterable<Uint8Array>, options?: ImportOptions): Promise<Image[]>
+  acquire(reference: string, options?: TransferOptions): Promise<ImageLease>
+  /** Removes a tag, and the image with its last tag. Throws `ImageInUse` instead of deleting a leased image. */
+  remove(reference: string): Promise<ImageRemoval>
+  /** Deletes untagged images, or all images with `all`, and the leftovers of interrupted pulls. Leased images stay. */
+  prune(options?: { readonly all?: boolean | undefined }): Promise<ImageRemoval>
+  /** Aborts running operations and releases all leases. An open store does not keep the process alive. */
+  close(): Promise<void>
+}
