@@ -18,6 +18,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   telemetry: { may: ['base'] },
   raft: { may: ['base'] },
   api: { may: ['base'] },
+  // The image store knows nothing of clusters, so the CLI can use it without one.
+  images: { may: ['base'] },
   // What actors are made of, and what runs off them.
   kernel: { may: ['base', 'telemetry'] },
   // One of them is the library that plays runs, itself or by the pool.
@@ -42,7 +44,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   controllers: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
   scheduler: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
-  node: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
+  node: { may: ['base', 'telemetry', 'kernel', 'api', 'client', 'images'] },
   // What a run's messages are turned into for people who study them; it reads what actors leave behind and runs none.
   trace: { may: ['base', 'telemetry', 'kernel'] },
   // What goes wrong on purpose, and the judges of what came of it; of components they know what is asked of them alone.
@@ -77,7 +79,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   // Lessons: small casts on the simulator, each with one mistake in it; some put the core of Raft on stage themselves.
   study: { may: ['base', 'telemetry', 'kernel', 'raft', 'api', 'client', 'chaos', 'trace', 'sim'], faces: ['store'] },
   cli: {
-    may: ['base', 'api', 'client', 'chaos', 'trace', 'study'],
+    may: ['base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
       '^src/(index|sim/(run|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',
@@ -112,6 +114,10 @@ export const packages: Readonly<Record<string, string>> = {
   commander: '^src/cli/(main|program/[^/]+)[.]ts$',
   '@noble/hashes': '^src/api/discovery/storage-version-hash[.]ts$',
   protobufjs: '^src/api/(codec/protobuf|openapi/gnostic)[^/]*[.]ts$',
+  'tar-stream': '^src/images/drivers/tar[.]ts$',
+  fzstd: '^src/images/drivers/tar[.]ts$',
+  'http-proxy-agent': '^src/images/drivers/http[.]ts$',
+  'https-proxy-agent': '^src/images/drivers/http[.]ts$',
   picocolors: '^src/cli/',
 }
 
