@@ -2,20 +2,20 @@
  * API servers as their clients see them: HTTPS with client certificates from another process, connections kept, each with
  * one request at a time that is followed by the next as soon as it is answered.
  *
- *   node dist/test/bench/api.js [--http2] [KUBECONFIG...]
+ *   node dist/test/bench/api.js [--http1] [KUBECONFIG...]
  *
  * A default cluster of three nodes and no pods is measured, every write acknowledged by a majority of three replicas that
  * have synced it to disk. With kubeconfigs (in JSON) their servers are measured too, in turn with it, case by case, and ours
- * is given in proportion to each. With --http2 all connections speak that, as those of Kubernetes' clients in Go do, and watchers share sixteen of them.
+ * is given in proportion to each. Without --http1, connections use HTTP/2 as client-go does, and watchers share sixteen of them.
  */
 import { readFileSync } from 'node:fs'
-import { loadavg } from 'node:os'
 import { createCluster } from '../../src/index.js'
 import { runProgram } from './child.js'
 import { type Access, accessOf, type Connection, connect, connectAll } from './client.js'
 import { connectHttp2 } from './client-http2.js'
 import { deliveries } from './deliveries.js'
-import { quantile, report } from './report.js'
+import { peerDirectory, startPeer } from './peer.js'
+import { quantile, report, reportRatio } from './report.js'
 import { type Case, casesFor, prepare, type Server } from './requests.js'
 
 const bench = 'api'
@@ -31,22 +31,23 @@ const quantiles = [
   ['median', 0.5],
   ['99th percentile', 0.99],
 ] as const
-const slices = 8
+const slices = 4
 const settleMs = 50
 const sliceMs = 300
-const warmUpRounds = 30
+const warmUpRounds = 15
 const sharedConnections = 16
 
 const args = process.argv.slice(2)
-const speaksHttp2 = args.includes('--http2')
+const speaksHttp2 = !args.includes('--http1')
 const connector = speaksHttp2 ? connectHttp2 : async (access: Access) => connect(access)
 
 async function main(others: readonly string[]): Promise<void> {
   await using cluster = await createCluster()
-  const kubeconfigs = [cluster.kubeconfigPath, ...others]
+  await using peer = peerDirectory ? await startPeer() : undefined
+  const kubeconfigs = [cluster.kubeconfigPath, ...(peer ? [peer.kubeconfigPath] : []), ...others]
   await runProgram(
     'api',
-    [...(speaksHttp2 ? ['--http2'] : []), 'load', ...kubeconfigs],
+    [...(speaksHttp2 ? [] : ['--http1']), 'load', ...kubeconfigs],
     (line) => process.stdout.write(`${line}\n`),
     600_000 * kubeconfigs.length,
   )
@@ -108,15 +109,7 @@ async function warmUp(server: Server): Promise<void> {
 /** Ours in proportion to each of the others. */
 function compare(what: string, servers: readonly Server[], values: readonly number[]): void {
   const [ours = Number.NaN, ...theirs] = values
-  for (const [i, value] of theirs.entries()) {
-    const line = {
-      bench,
-      what: `${what}, ours to${servers[i + 1]?.label}`,
-      ratio: Number((ours / value).toPrecision(3)),
-      load: loadavg()[0],
-    }
-    process.stdout.write(`${JSON.stringify(line)}\n`)
-  }
+  for (const [i, value] of theirs.entries()) reportRatio(bench, `${what}, ours to${servers[i + 1]?.label}`, ours / value)
 }
 
 /** Every connection does it again and again; a request counts when it was answered within the measured time. */
@@ -138,5 +131,5 @@ async function closedLoop({ once }: Case, connections: readonly Connection[]): P
 
 const connectionsOf = (count: number) => `${count} connection${count === 1 ? '' : 's'}`
 
-const [first, ...rest] = args.filter((arg) => arg !== '--http2')
+const [first, ...rest] = args.filter((arg) => arg !== '--http1')
 await (first === 'load' ? load(rest) : main(first === undefined ? [] : [first, ...rest]))

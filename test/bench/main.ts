@@ -1,17 +1,20 @@
 /**
- * `npm run bench [-- NAME...]`: runs the benchmarks, each in a process of its own. Figures are JSON lines on stdout, the
+ * `npm run bench -- [--peer DIR] [NAME...]`: runs the benchmarks, each in a process of its own. Figures are JSON lines on stdout, the
  * machine's first; a table of them is on stderr at the end. Nothing is asserted: the exit status tells only whether all ran.
  */
+import { resolve } from 'node:path'
+import { parseArgs } from 'node:util'
 import { runProgram } from './child.js'
+import { peerVersions } from './peer.js'
 import { type Figure, machine, table } from './report.js'
 
-const benchmarks = ['start', 'memory', 'api', 'recovery', 'recovery-targets', 'sim']
-const timeoutMs = 120_000
+const benchmarks = ['start', 'memory', 'api', 'scheduling', 'recovery', 'recovery-targets', 'sim']
+const timeoutMs = 900_000
 
 async function main(names: readonly string[]): Promise<number> {
   const unknown = names.filter((name) => !benchmarks.includes(name))
   if (unknown.length > 0) {
-    process.stderr.write(`Cannot run ${unknown.join(', ')}: there are ${benchmarks.join(', ')}\n`)
+    process.stderr.write(`Cannot run ${unknown.join(', ')}: the benchmarks are ${benchmarks.join(', ')}\n`)
     return 2
   }
   const before = machine()
@@ -37,4 +40,9 @@ async function main(names: readonly string[]): Promise<number> {
   return failed > 0 ? 1 : 0
 }
 
-process.exitCode = await main(process.argv.slice(2))
+const { values, positionals } = parseArgs({ options: { peer: { type: 'string' } }, allowPositionals: true })
+if (values.peer) {
+  process.env['TROUPE_BENCH_PEER'] = resolve(values.peer)
+  process.stdout.write(`${JSON.stringify({ peer: peerVersions(resolve(values.peer)) })}\n`)
+}
+process.exitCode = await main(positionals)

@@ -9,7 +9,7 @@ export interface Figure {
   readonly bench: string
   /** What was measured, in words. */
   readonly what: string
-  readonly unit: 'ms' | 'MiB' | '1/s'
+  readonly unit: 'ms' | 'MiB' | '1/s' | 'ratio'
   /** How many samples. */
   readonly samples: number
   readonly min: number
@@ -73,6 +73,11 @@ export function report(
     load: tidy(loadavg()[0] ?? Number.NaN),
   }
   process.stdout.write(`${JSON.stringify(figure)}\n`)
+}
+
+/** Prints the ratio of two figures from the same run. */
+export function reportRatio(bench: string, what: string, ratio: number): void {
+  report({ bench, what, unit: 'ratio' }, [ratio])
 }
 
 /** The figures as text, a line each. */

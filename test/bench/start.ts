@@ -7,7 +7,8 @@ import { createServer } from 'node:net'
 import { createCluster } from '../../src/index.js'
 import { runProgram } from './child.js'
 import { accessOf, ask, type Connection, connect } from './client.js'
-import { report } from './report.js'
+import { peerDirectory, startPeer } from './peer.js'
+import { quantile, report, reportRatio } from './report.js'
 
 const runs = 3
 const pollMs = 5
@@ -117,4 +118,22 @@ else {
       { bench: 'start', what: whats[key], unit: 'ms' },
       starts.map((start) => start[key]),
     )
+  if (peerDirectory) await compareWithPeer(starts.map(({ ready }) => ready))
+}
+
+async function compareWithPeer(ours: number[]): Promise<void> {
+  const theirs: number[] = []
+  for (let i = 0; i < runs; i++) {
+    const startedAt = performance.now()
+    const peer = await startPeer()
+    theirs.push(performance.now() - startedAt)
+    await peer.stop()
+  }
+  const median = (samples: number[]) =>
+    quantile(
+      samples.sort((a, b) => a - b),
+      0.5,
+    )
+  report({ bench: 'start', what: "upstream's control plane until its controllers work", unit: 'ms' }, theirs)
+  reportRatio('start', "until controllers work: upstream's time / Troupe's", median(theirs) / median(ours))
 }

@@ -1,0 +1,72 @@
+/** Upstream's control plane on three etcd members, for benchmarks that compare with it. `npm run bench -- --peer DIR` names its binaries. */
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createPki } from '../../src/cluster/drivers/pki.js'
+import { probePort } from '../../src/cluster/drivers/port.js'
+import { renderKubeconfig } from '../../src/cluster/kubeconfig.js'
+import { apiOf, until } from '../support/cluster.js'
+import { realCluster } from '../support/real-etcd.js'
+
+export const peerDirectory = process.env['TROUPE_BENCH_PEER']
+
+export const peerVersions = (directory: string): string[] =>
+  [join(directory, 'kube-apiserver'), 'etcd'].map((program) => execFileSync(program, ['--version'], { encoding: 'utf8' }).split('\n')[0])
+
+/** Resolves when the controllers work: the default service account exists. Client rate limits are raised, as Troupe has none. */
+export async function startPeer({ controllers = '*' } = {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'bench-peer-'))
+  const path = (name: string) => join(directory, name)
+  const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
+  const port = await probePort('127.0.0.1', 0)
+  const kubeconfig = renderKubeconfig({ name: 'peer', server: `https://127.0.0.1:${port}`, pki })
+  for (const [name, text] of Object.entries({ ...pki, kubeconfig })) writeFileSync(path(name), text)
+  const etcd = await realCluster(directory)
+  const api = apiOf(kubeconfig)
+  const log = openSync(path('log'), 'a')
+  const children = []
+  const run = (program: string, flags: object) => {
+    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
+    const child = spawn(join(peerDirectory, program), args, { stdio: ['ignore', log, log] })
+    children.push({ child, exited: once(child, 'exit') })
+  }
+  const served = (url: string) => until(url, async () => (await api.request('GET', url)).status === 200)
+  const stop = async () => {
+    api.close()
+    for (const { child } of children) child.kill('SIGKILL')
+    await Promise.all([etcd.stop(), ...children.map(({ exited }) => exited)])
+    rmSync(directory, { recursive: true, force: true })
+  }
+  try {
+    await etcd.leader()
+    run('kube-apiserver', apiServerFlags(path, port, etcd.endpoints))
+    await served('/readyz')
+    const client = { kubeconfig: path('kubeconfig'), 'leader-elect': false, 'secure-port': 0, 'kube-api-qps': 5000, 'kube-api-burst': 5000 }
+    run('kube-controller-manager', { ...client, controllers, 'service-account-private-key-file': path('serviceAccountKey') })
+    run('kube-scheduler', client)
+    await served('/api/v1/namespaces/default/serviceaccounts/default')
+  } catch (error) {
+    const tail = readFileSync(path('log'), 'utf8').slice(-2000)
+    await stop()
+    throw new Error(`Upstream's control plane did not start:\n${tail}`, { cause: error })
+  }
+  return { kubeconfig, kubeconfigPath: path('kubeconfig'), stop, [Symbol.asyncDispose]: stop }
+}
+
+const apiServerFlags = (path: (name: string) => string, port: number, etcd: readonly string[]) => ({
+  'etcd-servers': etcd.map((endpoint) => `http://${endpoint}`).join(','),
+  'bind-address': '127.0.0.1',
+  'advertise-address': '127.0.0.1',
+  'endpoint-reconciler-type': 'none',
+  'secure-port': port,
+  'authorization-mode': 'Node,RBAC',
+  'client-ca-file': path('caCertificate'),
+  'tls-cert-file': path('serverCertificate'),
+  'tls-private-key-file': path('serverKey'),
+  'service-account-issuer': 'https://kubernetes.default.svc',
+  'service-account-key-file': path('serviceAccountKey'),
+  'service-account-signing-key-file': path('serviceAccountKey'),
+  'service-cluster-ip-range': '10.96.0.0/16',
+})
