@@ -1,55 +1,28 @@
 /**
- * `npm test`: every test file, one more at a time than there are cores, as many of them wait for their cluster now and then. `tap FILE` runs
- * a single one; tap's own way to run many puts a hook for coverage before each of the hundreds of modules that a file loads, which costs more
- * than most of the files do.
- *
- * What failed is said once more at the end, where the last lines of a long log show it.
+ * Runs one tier of test files: `quick` for `npm test`, `full` for `npm run test:full`. Further arguments select files of either tier by
+ * path prefix. Each file is a plain Node process, because tap's own runner adds a loader hook that costs more than most files do.
  */
-import { readdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { join, relative } from 'node:path'
-import t from 'tap'
+import { runFile } from './runner/run-file.js'
+import { summarize } from './runner/summary.js'
+import { selectFiles } from './runner/tiers.js'
 
-/** What takes longest begins first, so that nothing long is left for the end. */
-const longFirst = ['sim', 'architecture', 'cluster', 'docs', 'chaos', 'store', 'etcd']
-const fileMsMax = 900_000
+const [tier = 'quick', ...prefixes] = process.argv.slice(2)
+const pending = selectFiles(import.meta.dirname, tier, prefixes)
+const total = pending.length
+const results = []
 
-const root = import.meta.dirname
-const place = (file: string): number => (longFirst.indexOf(file.split('/')[0] ?? '') + longFirst.length + 1) % (longFirst.length + 1)
-const files = readdirSync(root, { recursive: true, encoding: 'utf8' })
-  .filter((file) => file.endsWith('.test.js'))
-  .sort((a, b) => place(a) - place(b) || (a < b ? -1 : 1))
-
-t.setTimeout(3_600_000)
-t.jobs = availableParallelism() + 1
-
-interface Failure {
-  fullname: string
-  diag: { at?: { fileName?: string; lineNumber?: number }; diff?: string } | null
+async function work(): Promise<void> {
+  for (let file = pending.shift(); file; file = pending.shift()) {
+    const result = await runFile(import.meta.dirname, file)
+    results.push(result)
+    console.log(`${result.failures.length > 0 ? 'FAIL' : 'ok  '} ${results.length}/${total} ${file} (${result.seconds} s)`)
+    for (const failure of result.failures.slice(0, 10)) console.log(failure.replaceAll(/^/gm, '     '))
+  }
 }
 
-/** A failed assertion in a few lines: which one, where, and what was there in place of what. */
-function brief({ fullname, diag }: Failure): string {
-  const place = diag?.at?.fileName ? ` (${diag.at.fileName}:${diag.at.lineNumber})` : ''
-  const changed = (diag?.diff ?? '').split('\n').filter((line) => /^[-+](?!--|\+\+)/.test(line))
-  return [`failed: ${fullname}${place}`, ...changed.slice(0, 6).map((line) => `  ${line.slice(0, 300)}`)].join('\n')
-}
-
-const failures: string[] = []
-const unexplained = new Map<string, () => boolean>()
-for (const file of files) {
-  const path = relative(process.cwd(), join(root, file))
-  const { subtest } = t.spawn(process.execPath, ['--enable-source-maps', path], { buffered: true, timeout: fileMsMax }, path)
-  if (!subtest) continue
-  unexplained.set(path, () => !subtest.passing())
-  subtest.parser.on('result', (result) => {
-    if (result.ok || result.skip || result.todo) return
-    failures.push(brief(result))
-    unexplained.delete(path)
-  })
-}
-t.teardown(() => {
-  for (const [path, failed] of unexplained)
-    if (failed()) failures.push(`failed: ${path}, beyond its assertions: it timed out, crashed or kept no plan`)
-  for (const failure of failures.slice(0, 20)) t.comment(failure)
-})
+// One more than there are cores, because many files spend time waiting for their cluster.
+await Promise.all(Array.from({ length: Math.min(availableParallelism() + 1, 8) }, work))
+const { text, ok } = summarize(results, Boolean(process.env['TROUPE_REQUIRE_TOOLS']))
+console.log(text)
+process.exitCode = ok ? 0 : 1

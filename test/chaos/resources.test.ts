@@ -217,7 +217,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     const made = await api.request('POST', widgets, widget)
     t.equal(made.status, 201)
     t.strictSame(made.body.spec, { size: 3, colour: 'red' }, 'defaulted and pruned')
-    t.match(made.body.status ?? {}, {}, 'status is not written through the main resource')
+    t.equal(made.body.status, undefined, 'status is not written through the main resource')
     const zero = await api.request('PATCH', `${widgets}/a`, { spec: { colour: '' } }, merge)
     t.match(zero.body, { spec: { colour: '' }, metadata: { generation: 2 } }, 'a zero value is kept')
     t.match((await api.request('PATCH', `${widgets}/a/status`, { status: { x: 2 } }, merge)).body, {

@@ -30,7 +30,9 @@ export function kubectlPath(): string | undefined {
 
 /** For tap's `skip`: the reason when there is no kubectl and the run does not demand one, else false. */
 export function noKubectl(): string | false {
-  return kubectlPath() || process.env['TROUPE_REQUIRE_TOOLS'] ? false : 'there is no kubectl on the PATH'
+  return kubectlPath() || process.env['TROUPE_REQUIRE_TOOLS']
+    ? false
+    : 'kubectl is missing: put kubectl 1.32 or newer on the PATH, or set KUBECTL'
 }
 
 let minor: number | undefined

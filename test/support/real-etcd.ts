@@ -17,7 +17,7 @@ function has(program: string): boolean {
 
 /** Why tests that need this program are skipped; false when they are not. With TROUPE_REQUIRE_TOOLS set they never are. */
 export function noTool(program: 'etcd' | 'etcdctl'): string | false {
-  return process.env['TROUPE_REQUIRE_TOOLS'] || has(program) ? false : `there is no ${program} on the PATH`
+  return process.env['TROUPE_REQUIRE_TOOLS'] || has(program) ? false : `${program} is missing: apt-get install etcd-server etcd-client`
 }
 
 export interface RealEtcd {

@@ -25,7 +25,7 @@ function chromiumPath(): string | undefined {
 
 /** For tap's `skip`: the reason when there is no Chromium and the run does not demand one, else false. */
 export function noChromium(): string | false {
-  return chromiumPath() || process.env['TROUPE_REQUIRE_TOOLS'] ? false : 'there is no chromium on the PATH'
+  return chromiumPath() || process.env['TROUPE_REQUIRE_TOOLS'] ? false : 'Chromium is missing: apt-get install chromium'
 }
 
 export interface Page {
@@ -46,7 +46,7 @@ export interface Page {
 /** Opens a page in a browser of its own. Throws where there is no Chromium. */
 export async function openPage(url: string, { width = 1500, height = 900 } = {}): Promise<Page> {
   const path = chromiumPath()
-  if (!path) throw new Error('Cannot open a page: there is no chromium on the PATH')
+  if (!path) throw new Error('Cannot open a page: Chromium is missing: apt-get install chromium')
   const profile = mkdtempSync(join(tmpdir(), 'troupe-chromium-'))
   const flags = ['--headless=new', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--remote-debugging-port=0']
   const child = spawn(path, [...flags, `--user-data-dir=${profile}`, `--window-size=${width},${height}`, 'about:blank'], {

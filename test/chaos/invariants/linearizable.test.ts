@@ -16,7 +16,7 @@ import { type KeyValueInput, type KeyValueOutput, keyValueModel } from '../../..
 import { type RegisterInput, type RegisterOutput, registerModel } from '../../../src/chaos/invariants/models/register.js'
 
 const reference = join(process.env['TROUPE_REFERENCE'] ?? join(process.cwd(), '..', 'shared'), 'histories')
-const skip = existsSync(reference) ? false : `no reference data in ${reference}`
+const skip = existsSync(reference) ? false : 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
 const only = process.env['CHECK_SEED']
 const seeds = only === undefined ? Array.from({ length: 150 }, (_, at) => at + 1) : [Number(only)]
 

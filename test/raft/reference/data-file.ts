@@ -8,7 +8,7 @@ import { join } from 'node:path'
 const reference = join(process.env['TROUPE_REFERENCE'] ?? join(process.cwd(), '..', 'shared'), 'raft-scripts')
 
 /** False, or why there is nothing to compare with. */
-export const skip = existsSync(reference) ? false : `no reference data in ${reference}`
+export const skip = existsSync(reference) ? false : 'reference data is missing: set TROUPE_REFERENCE (see docs/contributing.md)'
 
 export interface Case {
   readonly file: string

@@ -1,0 +1,57 @@
+/** Runs one test file and collects its TAP results. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { Parser } from 'tap-parser'
+
+export interface FileResult {
+  readonly file: string
+  readonly seconds: number
+  readonly passed: number
+  readonly failures: readonly string[]
+  /** The reason of each skipped test. */
+  readonly skips: readonly string[]
+}
+
+const timeoutSeconds = 600
+
+function describeFailure({ fullname, diag }): string {
+  const place = diag?.at?.fileName ? ` (${diag.at.fileName}:${diag.at.lineNumber})` : ''
+  const details = String(diag?.diff ?? diag?.stack ?? '')
+    .split('\n')
+    .slice(0, 30)
+  return [`${fullname}${place}`, ...details.map((line) => `  ${line.slice(0, 300)}`)].join('\n').trimEnd()
+}
+
+export async function runFile(root: string, file: string): Promise<FileResult> {
+  const startedAt = performance.now()
+  const child = spawn(process.execPath, ['--enable-source-maps', join(root, `${file}.test.js`)], {
+    env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, TAP: '1' },
+    stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: (timeoutSeconds + 60) * 1000,
+    killSignal: 'SIGKILL',
+  })
+  const result = { file, passed: 0, failures: [], skips: [] }
+  let stderr = ''
+  child.stderr.on('data', (chunk) => (stderr = (stderr + chunk).slice(-3000)))
+  const parser = new Parser()
+  parser.on('result', (point) => {
+    if (point.skip || point.todo) result.skips.push(String(point.skip || point.todo))
+    else if (point.ok) result.passed++
+    else result.failures.push(describeFailure(point))
+  })
+  const completed = once(parser, 'complete')
+  child.stdout.pipe(parser, { end: false })
+  const closed = once(child, 'close')
+  const [code, signal] = await once(child, 'exit')
+  // A process that the test left behind may hold the pipes open.
+  const cutOff = setTimeout(() => [child.stdout, child.stderr].map((pipe) => pipe.destroy()), 5_000)
+  await closed
+  clearTimeout(cutOff)
+  parser.end()
+  const [{ ok }] = await completed
+  if (result.failures.length === 0 && (code !== 0 || !ok))
+    result.failures.push(`ended early with ${signal ?? `exit code ${code}`}\n${stderr}`)
+  if (result.passed + result.failures.length + result.skips.length === 0) result.failures.push('the file made no assertion')
+  return { ...result, seconds: Math.round((performance.now() - startedAt) / 1000) }
+}

@@ -1,0 +1,27 @@
+import { join } from 'node:path'
+import t from 'tap'
+import { runFile } from './run-file.js'
+import { summarize } from './summary.js'
+import { selectFiles } from './tiers.js'
+
+const printing = (tap, code = 0) => `console.log(${JSON.stringify(`TAP version 14\n${tap}`)}); process.exitCode = ${code}`
+
+t.test('a file passes only if it asserts, finishes its plan and exits 0', async (t) => {
+  const root = t.testdir({
+    'good.test.js': printing('ok 1\nok 2 - b # SKIP install x\n1..2'),
+    'failing.test.js': printing('not ok 1 - wrong\n1..1'),
+    'crashed.test.js': printing('ok 1\n1..1', 3),
+    'unfinished.test.js': printing('ok 1'),
+    'empty.test.js': '',
+  })
+  for (const file of ['failing', 'crashed', 'unfinished', 'empty']) t.equal(summarize([await runFile(root, file)], false).ok, false, file)
+  const good = await runFile(root, 'good')
+  t.strictSame(summarize([good], false), { ok: true, text: '\n1 skipped: install x\n1 passed, 0 failed, 1 skipped' })
+  t.equal(summarize([good], true).ok, false, 'a skip fails where tools are required')
+})
+
+t.test('every file is in exactly one tier', async (t) => {
+  const select = (tier, ...prefixes) => selectFiles(join(import.meta.dirname, '..'), tier, prefixes)
+  t.strictSame([...select('quick'), ...select('full')].sort(), select('quick', ''))
+  t.throws(() => select('quick', 'nothing'), /No test file starts with "nothing"/)
+})
