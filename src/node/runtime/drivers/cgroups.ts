@@ -1,45 +1,53 @@
 /**
- * Control groups, by which the kernel holds containers to their memory and CPUs: of version 1 or 2, as root on a machine that lets us
- * make some. Elsewhere there are none; memory is looked at once a second then, and CPUs are shared.
- *
- * The groups of one runtime server lie below a directory named after its process, so that what a killed one leaves is found.
+ * Control groups (v1 and v2) for the CPU and memory limits of pods and containers. They need root, or a cgroup v2 subtree that systemd
+ * has delegated. The groups of one runtime server are below a directory named after its process, so that leftovers can be found.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ContainerResources, Mount } from '../runtime.js'
+import type { ContainerResources, ContainerStats, Mount } from '../runtime.js'
 import { groupsOf, removeDeadGroups, removeGroup } from './stragglers.js'
 
-const controllers = ['cpu', 'memory'] as const
-type Controller = (typeof controllers)[number]
+type Controller = 'cpu' | 'cpuacct' | 'memory'
+type Setting = readonly [Controller, string, string | number]
+type Usage = Pick<ContainerStats, 'cpuNanoseconds' | 'memoryBytes'>
+/** Reads the number in a file, or the one that follows `key` in it. */
+type Counter = (controller: Controller, file: string, key?: string) => number
 
-/** What a version calls its settings, and what they are for these resources. */
+/** The files that differ between cgroup versions. */
 interface Version {
-  readonly settings: (resources: ContainerResources) => readonly (readonly [Controller, string, string | number])[]
-  /** Where it counts the processes killed for the memory they used. */
-  readonly kills: string
+  readonly members: string
+  settings(resources: ContainerResources): readonly Setting[]
+  /** Written where the kernel has them: no swap, and an OOM kill takes the whole container, as under upstream's kubelet. */
+  readonly defaults: readonly Setting[]
+  readonly events: string
+  usage(read: Counter): Usage
 }
 
-/** Where groups can be made: the directory of each controller, and where containers look for it. */
-interface Hierarchy {
-  readonly version: Version
-  readonly at: Readonly<Record<Controller, string>>
-  readonly seenAt: Readonly<Record<Controller, string>>
-}
-
-export interface ContainerGroup {
-  /** Whoever writes its process id to these is in the group. */
-  readonly joining: readonly string[]
-  /** Show a container its own group in place of the machine's. */
-  readonly mounts: readonly Mount[]
-  /** Throws when the kernel does not take them: less memory than is used. */
-  update(resources: ContainerResources): void
-  hasKilled(): boolean
-  /** Once its processes are gone. */
-  remove(): void
+/** One group's directory for each available controller, and where containers expect to see it. */
+export interface Hierarchy {
+  readonly version: 1 | 2
+  readonly places: readonly { readonly controller: Controller; readonly directory: string; readonly mountPoint: string }[]
 }
 
 export interface ControlGroups {
+  /** Creates a child group. */
   make(id: string, resources: ContainerResources): ContainerGroup
+}
+
+/** A container's group, or a pod's with those of its containers below it. */
+export interface ContainerGroup extends ControlGroups {
+  /** A single-threaded process joins the group by writing its pid, or 0, to these files. */
+  readonly joining: readonly string[]
+  /** Show a container its own group in place of the machine's. */
+  readonly mounts: readonly Mount[]
+  /** Throws when the kernel refuses the values, such as a memory limit below the current usage. */
+  update(resources: ContainerResources): void
+  /** Whether the OOM killer has killed a process of the group. */
+  hasKilled(): boolean
+  /** CPU time and memory working set. */
+  usage(): Usage
+  /** Call after its processes have exited. */
+  remove(): void
 }
 
 const periodMicroseconds = 100_000
@@ -55,84 +63,123 @@ const quotaOf = ({ cpuLimitMillis }: ContainerResources): number | undefined =>
 
 const versions: Readonly<Record<1 | 2, Version>> = {
   1: {
+    // Unlike cgroup.procs, this takes no machine-wide lock when a thread moves itself.
+    members: 'tasks',
     settings: (resources) => [
       ['cpu', 'cpu.shares', sharesOf(resources)],
       ['cpu', 'cpu.cfs_period_us', periodMicroseconds],
       ['cpu', 'cpu.cfs_quota_us', quotaOf(resources) ?? -1],
       ['memory', 'memory.limit_in_bytes', resources.memoryLimitBytes ?? -1],
     ],
-    kills: 'memory.oom_control',
+    defaults: [['memory', 'memory.swappiness', 0]],
+    events: 'memory.oom_control',
+    usage: (read) => ({
+      cpuNanoseconds: read('cpuacct', 'cpuacct.usage'),
+      memoryBytes: Math.max(0, read('memory', 'memory.usage_in_bytes') - read('memory', 'memory.stat', 'total_inactive_file')),
+    }),
   },
   2: {
+    members: 'cgroup.procs',
     settings: (resources) => [
       // Shares of 2 to 262144 as weights of 1 to 10000.
       ['cpu', 'cpu.weight', 1 + Math.floor(((sharesOf(resources) - sharesMin) * 9999) / (sharesMax - sharesMin))],
       ['cpu', 'cpu.max', `${quotaOf(resources) ?? 'max'} ${periodMicroseconds}`],
       ['memory', 'memory.max', resources.memoryLimitBytes ?? 'max'],
     ],
-    kills: 'memory.events',
+    defaults: [
+      ['memory', 'memory.swap.max', 0],
+      ['memory', 'memory.oom.group', 1],
+    ],
+    events: 'memory.events',
+    // Every v2 group has cpu.stat, even without the cpu controller.
+    usage: (read) => ({
+      cpuNanoseconds: read('memory', 'cpu.stat', 'usage_usec') * 1000,
+      memoryBytes: Math.max(0, read('memory', 'memory.current') - read('memory', 'memory.stat', 'inactive_file')),
+    }),
   },
 }
 
-/** The machine's hierarchies as this process sees them; undefined where one of the controllers is missing. */
-function findHierarchy(): Hierarchy | undefined {
-  const [mounts, own] = ['/proc/self/mounts', '/proc/self/cgroup'].map((path) => (existsSync(path) ? readFileSync(path, 'utf8') : ''))
-  const lines = (mounts ?? '').split('\n').map((line) => line.split(' '))
-  const first = (controller: Controller) => {
-    const at = lines.find(([, , type, flags]) => type === 'cgroup' && flags?.split(',').includes(controller))?.[1]
-    if (at === undefined) return undefined
-    const below = new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(.*)$`, 'm').exec(own ?? '')?.[1] ?? ''
-    // In a container the hierarchy may begin with its own group.
-    return { seenAt: at, at: existsSync(join(at, below)) ? join(at, below) : at }
-  }
-  const [cpu, memory] = [first('cpu'), first('memory')]
-  if (cpu && memory)
-    return { version: versions[1], at: { cpu: cpu.at, memory: memory.at }, seenAt: { cpu: cpu.seenAt, memory: memory.seenAt } }
-  const at = lines.find(([, , type]) => type === 'cgroup2')?.[1]
-  const offered = at === undefined ? '' : readFileSync(join(at, 'cgroup.controllers'), 'utf8')
-  if (at === undefined || !controllers.every((one) => offered.split(/\s/).includes(one))) return undefined
-  return { version: versions[2], at: { cpu: at, memory: at }, seenAt: { cpu: at, memory: at } }
+const readText = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
+
+/** Where this process can try to create groups: its own groups on v1, and `subtree` on v2. Undefined without a memory controller. */
+export function findHierarchy(subtree = '/'): Hierarchy | undefined {
+  const mounts = readText('/proc/self/mounts')
+    .split('\n')
+    .map((line) => line.split(' '))
+  const own = readText('/proc/self/cgroup')
+  const places = (['memory', 'cpu', 'cpuacct'] as const).flatMap((controller) => {
+    const mountPoint = mounts.find(([, , type, flags]) => type === 'cgroup' && flags?.split(',').includes(controller))?.[1]
+    if (mountPoint === undefined) return []
+    const below = join(mountPoint, new RegExp(`^\\d+:(?:[^:]*,)?${controller}(?:,[^:]*)?:(.*)$`, 'm').exec(own)?.[1] ?? '')
+    // In a container, the mount may start at the container's own group.
+    return [{ controller, mountPoint, directory: existsSync(below) ? below : mountPoint }]
+  })
+  if (places[0]?.controller === 'memory') return { version: 1, places }
+  const mountPoint = mounts.find(([, , type]) => type === 'cgroup2')?.[1]
+  if (mountPoint === undefined) return undefined
+  const directory = join(mountPoint, subtree)
+  const offered = readText(join(directory, 'cgroup.controllers')).split(/\s/)
+  const controllers = (['memory', 'cpu'] as const).filter((controller) => offered.includes(controller))
+  if (!controllers.includes('memory')) return undefined
+  return { version: 2, places: controllers.map((controller) => ({ controller, directory, mountPoint })) }
 }
 
-/** Control groups for this process's containers; undefined where none can be made. */
+function createChild({ version, places }: Hierarchy, name: string): Hierarchy {
+  for (const { controller, directory } of places) {
+    if (version === 2) writeFileSync(join(directory, 'cgroup.subtree_control'), `+${controller}`)
+    mkdirSync(join(directory, name), { recursive: true })
+  }
+  return { version, places: places.map((place) => ({ ...place, directory: join(place.directory, name) })) }
+}
+
+function createGroup(parent: Hierarchy, id: string, resources: ContainerResources): ContainerGroup {
+  const own = createChild(parent, id)
+  const version = versions[own.version]
+  const distinct = [...new Map(own.places.map((place) => [place.directory, place])).values()]
+  const pathOf = (controller: Controller, file: string) => {
+    const place = own.places.find((each) => each.controller === controller)
+    return place ? join(place.directory, file) : ''
+  }
+  const read: Counter = (controller, file, key) =>
+    Number(new RegExp(`^${key ? `${key} ` : ''}(\\d+)`, 'm').exec(readText(pathOf(controller, file)))?.[1] ?? 0)
+  const write = (settings: readonly Setting[]) => {
+    for (const [controller, file, value] of settings)
+      if (existsSync(pathOf(controller, file))) writeFileSync(pathOf(controller, file), String(value))
+  }
+  write([...version.defaults, ...version.settings(resources)])
+  return {
+    joining: distinct.map(({ directory }) => join(directory, version.members)),
+    mounts: distinct.map(({ directory, mountPoint }) => ({ hostPath: directory, containerPath: mountPoint, readOnly: true })),
+    make(name, limits) {
+      // This is a pod's group, and an OOM kill takes only one of its containers.
+      write([['memory', 'memory.oom.group', 0]])
+      return createGroup(own, name, limits)
+    },
+    update: (wanted) => write(version.settings(wanted)),
+    hasKilled: () => read('memory', version.events, 'oom_kill') > 0,
+    usage: () => version.usage(read),
+    remove() {
+      for (const { directory } of distinct) removeGroup(directory)
+    },
+  }
+}
+
+/** Creates the top group of the server whose pid on the host is `owner`. Throws if the hierarchy is not writable. */
+export function createControlGroups(hierarchy: Hierarchy, owner: number): ControlGroups {
+  const top = createChild(hierarchy, groupsOf(owner))
+  return { make: (id, resources) => createGroup(top, id, resources) }
+}
+
+/** Control groups for a server in the host's PID namespace; undefined where it cannot create any. */
 export function openControlGroups(): ControlGroups | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return undefined
   try {
     const hierarchy = findHierarchy()
-    if (!hierarchy) return undefined
+    if (!hierarchy?.places.some(({ controller }) => controller === 'cpu')) return undefined
     removeDeadGroups()
-    const { version, at, seenAt } = hierarchy
-    const below = (controller: Controller, ...names: string[]) => join(at[controller], groupsOf(process.pid), ...names)
-    for (const controller of controllers) {
-      mkdirSync(below(controller), { recursive: true })
-      if (version === versions[2])
-        for (const path of [at[controller], below(controller)]) writeFileSync(join(path, 'cgroup.subtree_control'), `+${controller}`)
-    }
-    return {
-      make(id, resources) {
-        const directories = new Map(controllers.map((one) => [one, below(one, id)]))
-        const places = [...new Set(directories.values())]
-        for (const path of places) mkdirSync(path, { recursive: true })
-        const update = (wanted: ContainerResources) => {
-          for (const [controller, name, value] of version.settings(wanted))
-            writeFileSync(join(directories.get(controller) ?? '', name), String(value))
-        }
-        update(resources)
-        return {
-          joining: places.map((path) => join(path, 'cgroup.procs')),
-          mounts: [...new Map(controllers.map((one) => [seenAt[one], directories.get(one) ?? '']))].map(([containerPath, hostPath]) => ({
-            hostPath,
-            containerPath,
-            readOnly: true,
-          })),
-          update,
-          hasKilled: () => /^oom_kill [1-9]/m.test(readFileSync(join(directories.get('memory') ?? '', version.kills), 'utf8')),
-          remove: () => places.forEach(removeGroup),
-        }
-      },
-    }
+    return createControlGroups(hierarchy, process.pid)
   } catch {
-    // Read-only in most containers, and processes beside groups where version 2 wants none.
+    // In most containers cgroupfs is read-only, or its v2 root has processes and so cannot enable controllers.
     return undefined
   }
 }

@@ -5,7 +5,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { EventEmitter } from 'node:events'
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, closeSync, openSync, readSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../../base/errors.js'
@@ -14,6 +14,7 @@ import type {
   ContainerConfig,
   ContainerResources,
   ContainerState,
+  ContainerUser,
   ExecOptions,
   RuntimeState,
   Sandbox,
@@ -33,6 +34,9 @@ export interface ContainerEntry {
   readonly output: EventEmitter
   state: ContainerState
   process?: ContainerProcess
+  user?: ContainerUser
+  /** Settles when a start that is under way has succeeded or failed. */
+  starting?: Promise<void>
   log?: LogFile
   group?: ContainerGroup
   /** Set when it was killed for the memory it used. */
@@ -42,8 +46,10 @@ export interface ContainerEntry {
 
 export interface SandboxEntry {
   readonly id: string
-  readonly config: SandboxConfig
+  config: SandboxConfig
   readonly createdAt: number
+  /** Present for pods with pod-level resources. */
+  group?: ContainerGroup | undefined
   ready: boolean
 }
 
@@ -54,14 +60,14 @@ export interface ExecProcess {
   resize(width: number, height: number): void
 }
 
-export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEntry> {
+export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEntry, Pod extends SandboxEntry = SandboxEntry> {
   readonly events = new EventEmitter().setMaxListeners(0)
-  protected readonly sandboxes = new Map<string, SandboxEntry>()
+  protected readonly sandboxes = new Map<string, Pod>()
   protected readonly containers = new Map<string, Entry>()
 
   abstract runSandbox(config: SandboxConfig): Promise<string>
   abstract create(sandboxId: string, config: ContainerConfig): Promise<string>
-  abstract exec(entry: Entry, options: ExecOptions): ExecProcess
+  abstract exec(entry: Entry, options: ExecOptions): ExecProcess | Promise<ExecProcess>
   abstract resizeTerminal(entry: Entry, width: number, height: number): void
   /** Prepares the container and calls run(). A rejection becomes its StartError. */
   protected abstract launch(entry: Entry): Promise<void>
@@ -89,12 +95,32 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   async removeSandbox(id: string): Promise<void> {
     await this.stopSandbox(id)
     await Promise.all(this.inSandbox(id).map((container) => this.remove(container.id)))
+    this.sandboxes.get(id)?.group?.remove()
     this.sandboxes.delete(id)
+  }
+
+  updateSandbox(id: string, resources: ContainerResources): void {
+    const sandbox = this.readySandbox(id)
+    if (!sandbox.group) throw new CodedError('NotSupported', 'the pod has no control group of its own')
+    sandbox.group.update(resources)
+    sandbox.config = { ...sandbox.config, resources }
+  }
+
+  readySandbox(id: string): Pod {
+    const sandbox = this.sandboxes.get(id)
+    if (!sandbox?.ready) throw new CodedError('NotFound', `sandbox "${id}" is not running`)
+    return sandbox
   }
 
   async start(id: string): Promise<void> {
     const entry = this.get(id)
     if (entry.state.type !== 'created') throw new CodedError('StartContainer', `container "${id}" was started before`)
+    // A restarted kubelet may repeat a start that is still under way.
+    entry.starting ??= this.startOnce(entry)
+    await entry.starting
+  }
+
+  private async startOnce(entry: Entry): Promise<void> {
     const at = Date.now()
     try {
       await this.launch(entry)
@@ -117,11 +143,12 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   /** Resolves when the container has exited. */
   async stop(id: string, graceMs: number): Promise<void> {
     const entry = this.containers.get(id)
+    await entry?.starting?.catch(() => {})
     if (!entry?.process || entry.state.type === 'exited') return
     let timer: NodeJS.Timeout | undefined
     if (graceMs > 0) {
       entry.process.signal((entry.config.stopSignal ?? 'SIGTERM') as NodeJS.Signals)
-      timer = setTimeout(() => entry.process?.kill(), graceMs)
+      timer = setTimeout(() => entry.process?.kill(), Math.min(graceMs, 2 ** 31 - 1))
     } else entry.process.kill()
     await entry.ended
     clearTimeout(timer)
@@ -131,8 +158,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
     const entry = this.containers.get(id)
     if (!entry) return
     await this.stop(id, 0)
-    this.containers.delete(id)
-    await this.discard(entry)
+    if (this.containers.delete(id)) await this.discard(entry)
   }
 
   /** The entry, which must run. */
@@ -154,8 +180,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   }
 
   protected newEntry(sandboxId: string, config: ContainerConfig, imageId: string, directory: string): ContainerEntry {
-    const sandbox = this.sandboxes.get(sandboxId)
-    if (!sandbox?.ready) throw new CodedError('NotFound', `sandbox "${sandboxId}" is not running`)
+    const sandbox = this.readySandbox(sandboxId)
     const id = randomBytes(32).toString('hex')
     const entry: ContainerEntry = {
       id,
@@ -173,11 +198,11 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   }
 
   /** Starts the process, logs its output and records its exit. Resolves once it runs. */
-  protected async run(entry: Entry, start: () => ContainerProcess, afterExit: () => void): Promise<void> {
+  protected async run(entry: Entry, start: () => ContainerProcess | Promise<ContainerProcess>, afterExit = () => {}): Promise<void> {
     const { config, group } = entry
     const log = openLogFile(config.logPath)
     entry.log = log
-    const child = start()
+    const child = await Promise.resolve().then(start)
     entry.process = child
     const startedAt = Date.now()
     for (const stream of ['stdout', 'stderr'] as const)
@@ -192,7 +217,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
       afterExit()
       log.close()
       const reason = entry.outOfMemory || (code !== 0 && group?.hasKilled()) ? 'OOMKilled' : code === 0 ? 'Completed' : 'Error'
-      const message = terminationMessage(config, messageFileOf(entry), log, code)
+      const message = terminationMessage(config, messageFileOf(entry), log, code) || (code === 0 ? '' : this.explainFailure(log.tail()))
       this.settle(entry, {
         type: 'exited',
         startedAt,
@@ -203,6 +228,11 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
         message,
       })
     })
+  }
+
+  /** A termination message for a failed container that left none, given the end of its log. */
+  protected explainFailure(_logTail: string): string {
+    return ''
   }
 
   private settle(entry: ContainerEntry, state: ContainerState): void {
@@ -242,6 +272,7 @@ function describe(entry: ContainerEntry): Container {
     logPath: config.logPath,
     labels: config.labels,
     state,
+    ...(entry.user ? { user: entry.user } : {}),
   }
 }
 
@@ -249,7 +280,9 @@ function describe(entry: ContainerEntry): Container {
 function terminationMessage(config: ContainerConfig, file: string, log: LogFile, code: number): string {
   let message = ''
   try {
-    message = readFileSync(file).subarray(0, 4096).toString('utf8')
+    const [fd, buffer] = [openSync(file, 'r'), Buffer.alloc(4096)]
+    message = buffer.toString('utf8', 0, readSync(fd, buffer))
+    closeSync(fd)
   } catch {}
   return message || (config.terminationMessagePolicy === 'FallbackToLogsOnError' && code !== 0 ? log.tail() : '')
 }

@@ -19,6 +19,8 @@ export interface ServerProcess {
 
 export interface RuntimeServer {
   readonly socket: string
+  /** What the server reported as unavailable on this machine. */
+  readonly warnings: readonly string[]
   /** The running server's process id; undefined between a death and the next start. */
   pid(): number | undefined
   /** Kills the server and every container; resolves when nothing is left. Idempotent. */
@@ -33,6 +35,8 @@ export async function keepServer({ onEvent, ...options }: ServerProcess): Promis
     throw new Error(`Cannot listen on "${options.socket}": a unix socket's path is at most 107 bytes`)
   mkdirSync(options.directory, { recursive: true })
   let child: ChildProcess | undefined
+  let warnings: readonly string[] = []
+  let starting: Promise<void> | undefined
   let stopping = false
   let delayMs = 50
   let timer: NodeJS.Timeout | undefined
@@ -41,9 +45,12 @@ export async function keepServer({ onEvent, ...options }: ServerProcess): Promis
     const startedAt = performance.now()
     const started = await untilListening(options.spawn())
     child = started.child
+    warnings = started.warnings
     onEvent?.({ type: 'started', pid: child.pid, detail: started.level })
+    let errors = ''
+    child.stderr?.on('data', (chunk: Buffer) => (errors = (errors + String(chunk)).slice(-4096)))
     child.once('exit', (code, signal) => {
-      onEvent?.({ type: 'died', pid: child?.pid, detail: signal ?? `exit code ${code}` })
+      onEvent?.({ type: 'died', pid: child?.pid, detail: `${signal ?? `exit code ${code}`}\n${errors}`.trim() })
       child = undefined
       options.cleanUp?.()
       if (stopping) return
@@ -52,22 +59,22 @@ export async function keepServer({ onEvent, ...options }: ServerProcess): Promis
     })
   }
   const again = () => {
-    timer = setTimeout(
-      () =>
-        void start().catch(() => {
-          delayMs = Math.min(delayMs * 2, restartDelayMsMax)
-          if (!stopping) again()
-        }),
-      delayMs,
-    )
+    timer = setTimeout(() => {
+      starting = start().catch(() => {
+        delayMs = Math.min(delayMs * 2, restartDelayMsMax)
+        if (!stopping) again()
+      })
+    }, delayMs)
   }
   await start()
   return {
     socket: options.socket,
+    warnings,
     pid: () => child?.pid,
     async stop() {
       stopping = true
       clearTimeout(timer)
+      await starting
       const running = child
       if (running) {
         const gone = new Promise((resolve) => running.once('exit', resolve))
@@ -82,7 +89,7 @@ export async function keepServer({ onEvent, ...options }: ServerProcess): Promis
   }
 }
 
-function untilListening(child: ChildProcess): Promise<{ child: ChildProcess; level: string }> {
+function untilListening(child: ChildProcess): Promise<{ child: ChildProcess; level: string; warnings: string[] }> {
   child.stdin?.on('error', () => {})
   return new Promise((resolve, reject) => {
     let errors = ''
@@ -92,8 +99,8 @@ function untilListening(child: ChildProcess): Promise<{ child: ChildProcess; lev
       text += String(chunk)
       const end = text.indexOf('\n')
       if (end < 0) return
-      const ready = JSON.parse(text.slice(0, end)) as { level: string; reason: string }
-      resolve({ child, level: `${ready.level}: ${ready.reason}` })
+      const ready = JSON.parse(text.slice(0, end)) as { level: string; reason: string; warnings?: string[] }
+      resolve({ child, warnings: ready.warnings ?? [], level: `${ready.level}: ${ready.reason}` })
     })
     child.once('error', reject)
     child.once('exit', (code, signal) => reject(new Error(`Cannot start the runtime server: it ended with ${signal ?? code}\n${errors}`)))

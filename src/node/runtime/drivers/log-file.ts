@@ -23,6 +23,7 @@ export function openLogFile(path: string): LogFile {
   mkdirSync(dirname(path), { recursive: true })
   let file = openSync(path, 'a', 0o640)
   let size = statSync(path).size
+  let closed = false
   let tail = Buffer.alloc(0)
   const partial = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) }
 
@@ -49,6 +50,7 @@ export function openLogFile(path: string): LogFile {
   }
   return {
     write(stream, chunk) {
+      if (closed) return
       tail = Buffer.concat([tail, chunk])
       if (tail.length > 2048) tail = tail.subarray(tail.length - 2048)
       let rest: Buffer = partial[stream].length ? Buffer.concat([partial[stream], chunk]) : chunk
@@ -62,6 +64,8 @@ export function openLogFile(path: string): LogFile {
       partial[stream] = Buffer.from(rest)
     },
     close() {
+      if (closed) return
+      closed = true
       for (const stream of ['stdout', 'stderr'] as const) if (partial[stream].length) line(stream, 'P', partial[stream])
       closeSync(file)
     },

@@ -76,10 +76,15 @@ export function exitOf(child: ChildProcess): Promise<{ code: number; signal?: nu
     child.once('exit', (code, signal) => {
       const number = signal ? constants.signals[signal] : undefined
       const finish = () => (number === undefined ? end(code ?? 0) : end(128 + number, number))
-      child.once('close', finish)
+      void outputClosed(child).then(finish)
       setTimeout(finish, 300)
     })
   })
+}
+
+/** Resolves when the child's output has been read to its end. */
+export function outputClosed({ stdout, stderr }: ChildProcess): Promise<unknown> {
+  return Promise.all([stdout, stderr].map((stream) => stream && !stream.closed && new Promise((resolve) => stream.once('close', resolve))))
 }
 
 export function send(pid: number, signal: NodeJS.Signals): void {

@@ -55,6 +55,7 @@ function commonCalls(containers: ContainerTable): Calls {
   return {
     list: (_, node) => containers.list(node),
     runSandbox: ({ config }) => containers.runSandbox(config as SandboxConfig),
+    updateSandbox: ({ id, resources }) => containers.updateSandbox(id as string, resources as ContainerResources),
     stopSandbox: ({ id }) => containers.stopSandbox(id as string),
     removeSandbox: ({ id }) => containers.removeSandbox(id as string),
     createContainer: ({ sandbox, config }) => containers.create(sandbox as string, config as ContainerConfig),
@@ -69,7 +70,7 @@ function commonCalls(containers: ContainerTable): Calls {
     stats: (_, node): ContainerStats[] =>
       containers.all().flatMap((entry) => {
         if (entry.sandbox.config.node !== node || entry.state.type !== 'running') return []
-        const usage = containerUsage(entry.process?.init())
+        const usage = entry.group?.usage() ?? containerUsage(entry.process?.init())
         return [{ id: entry.id, podUid: entry.sandbox.config.uid, name: entry.config.name, ...usage }]
       }),
   }

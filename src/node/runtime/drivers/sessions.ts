@@ -5,35 +5,26 @@ import { messageOf } from '../../../base/errors.js'
 import type { ExecResult } from '../runtime.js'
 import type { ContainerTable } from './container-table.js'
 import { type Frame, type Hello, sendFrame } from './frames.js'
+import { exitOf, outputClosed } from './processes.js'
 
-const signals: Readonly<Record<string, number>> = {
-  SIGHUP: 1,
-  SIGINT: 2,
-  SIGQUIT: 3,
-  SIGABRT: 6,
-  SIGKILL: 9,
-  SIGSEGV: 11,
-  SIGPIPE: 13,
-  SIGTERM: 15,
+type Receiver = (frame: Frame) => void
+
+/** Serves an exec or attach connection. Returns the handler for the frames that follow the hello. */
+export function serveSession(hello: Extract<Hello, { type: 'exec' | 'attach' }>, socket: Socket, containers: ContainerTable): Receiver {
+  socket.pause()
+  const opened = Promise.resolve()
+    .then(() => (hello.type === 'exec' ? serveExec(hello, socket, containers) : serveAttach(hello, socket, containers)))
+    .catch((error: unknown): Receiver => {
+      sendFrame(socket, { type: 'exit', code: 127, message: messageOf(error) })
+      socket.end()
+      return () => {}
+    })
+    .finally(() => socket.resume())
+  return (frame) => void opened.then((receive) => receive(frame))
 }
 
-/** Serves an exec or attach connection; returns what to do with each frame that comes after the hello. */
-export function serveSession(
-  hello: Extract<Hello, { type: 'exec' | 'attach' }>,
-  socket: Socket,
-  containers: ContainerTable,
-): (frame: Frame) => void {
-  try {
-    return hello.type === 'exec' ? serveExec(hello, socket, containers) : serveAttach(hello, socket, containers)
-  } catch (error) {
-    sendFrame(socket, { type: 'exit', code: 127, message: messageOf(error) })
-    socket.end()
-    return () => {}
-  }
-}
-
-function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, containers: ContainerTable): (frame: Frame) => void {
-  const { child, kill, resize } = containers.exec(containers.running(hello.container), hello)
+async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, containers: ContainerTable): Promise<Receiver> {
+  const { child, kill, resize } = await containers.exec(containers.running(hello.container), hello)
   const forward = (stream: 'stdout' | 'stderr', source: Readable | null) => {
     source?.on('data', (chunk: Buffer) => {
       if (sendFrame(socket, { type: stream }, chunk)) return
@@ -44,13 +35,14 @@ function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, cont
   }
   forward('stdout', child.stdout)
   forward(hello.tty ? 'stdout' : 'stderr', child.stderr)
-  child.stdin?.on('error', () => {})
+  const resume = () => socket.resume()
+  child.stdin?.on('error', resume).on('close', resume).on('drain', resume)
   child.once('error', (error) => {
     sendFrame(socket, { type: 'exit', code: 126, message: error.message })
     socket.end()
   })
-  child.once('close', (code, signal) => {
-    sendFrame(socket, { type: 'exit', code: code ?? 128 + (signals[signal ?? ''] ?? 9) })
+  void Promise.all([exitOf(child), outputClosed(child)]).then(([{ code }]) => {
+    sendFrame(socket, { type: 'exit', code })
     socket.end()
   })
   socket.once('close', () => {
@@ -60,10 +52,7 @@ function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, cont
   return ({ header, payload }) => {
     switch (header['type']) {
       case 'stdin':
-        if (child.stdin?.write(payload) === false) {
-          socket.pause()
-          child.stdin.once('drain', () => socket.resume())
-        }
+        if (child.stdin?.writable && !child.stdin.write(payload)) socket.pause()
         return
       case 'stdin-end':
         return void child.stdin?.end()
@@ -73,7 +62,7 @@ function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket, cont
   }
 }
 
-function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, containers: ContainerTable): (frame: Frame) => void {
+function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, containers: ContainerTable): Receiver {
   const entry = containers.running(hello.container)
   const stdin = hello.stdin ? entry.process?.stdin : undefined
   const onData = (stream: 'stdout' | 'stderr', chunk: Buffer) => {
@@ -102,8 +91,8 @@ function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, 
 const outputBytesMax = 16 * 1024 * 1024
 
 /** Runs a command to its end, or kills it when its time is up. */
-export function execSync(containers: ContainerTable, id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-  const { child, kill } = containers.exec(containers.running(id), { command, stdin: false, tty: false })
+export async function execSync(containers: ContainerTable, id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
+  const { child, kill } = await Promise.resolve().then(() => containers.exec(containers.running(id), { command, stdin: false, tty: false }))
   return new Promise((resolve, reject) => {
     const output = { stdout: [] as Buffer[], stderr: [] as Buffer[] }
     let size = 0
@@ -121,17 +110,9 @@ export function execSync(containers: ContainerTable, id: string, command: readon
           }, timeoutMs)
         : undefined
     child.once('error', reject)
-    const finish = (code: number | null, signal: NodeJS.Signals | null) => {
+    void exitOf(child).then(({ code }) => {
       clearTimeout(timer)
-      resolve({
-        code: code ?? 128 + (signals[signal ?? ''] ?? 9),
-        stdout: Buffer.concat(output.stdout),
-        stderr: Buffer.concat(output.stderr),
-        timedOut,
-      })
-    }
-    child.once('close', finish)
-    // A background process of the command may hold its output open; the answer does not wait for it.
-    child.once('exit', (code, signal) => setTimeout(finish, 300, code, signal))
+      resolve({ code, stdout: Buffer.concat(output.stdout), stderr: Buffer.concat(output.stderr), timedOut })
+    })
   })
 }

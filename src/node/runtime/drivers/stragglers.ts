@@ -48,24 +48,28 @@ export function killMarked(prefix: string): number {
 /** Where a runtime server makes the control groups of its containers, below its own. */
 export const groupsOf = (pid: number): string => `troupe-${pid}`
 
-/** Removes the control groups of runtime servers that are no more; false when one still has processes that are about to end. */
+/** A child group that holds a process while its server lives. From another PID namespace, that is the only sign of life. */
+export const anchorGroup = 'anchor'
+
+/** Removes the control groups of dead runtime servers; false when one still has processes that are about to end. */
 export function removeDeadGroups(): boolean {
   let isClean = true
   for (const base of controlGroups())
     for (const name of readdirSync(base)) {
       const pid = Number(/^troupe-(\d+)$/.exec(name)?.[1])
       if (name !== groupsOf(pid) || existsSync(`/proc/${pid}`)) continue
-      for (const entry of readdirSync(join(base, name), { withFileTypes: true }))
-        if (entry.isDirectory()) removeGroup(join(base, name, entry.name))
+      removeGroup(join(base, name, anchorGroup))
+      if (existsSync(join(base, name, anchorGroup))) continue
       removeGroup(join(base, name))
       isClean &&= !existsSync(join(base, name))
     }
   return isClean
 }
 
-/** What still has processes stays, to be found as a dead server's. */
+/** Removes a group and those below it. A group that still has processes stays until its server is dead. */
 export function removeGroup(path: string): void {
   try {
+    for (const entry of readdirSync(path, { withFileTypes: true })) if (entry.isDirectory()) removeGroup(join(path, entry.name))
     rmdirSync(path)
   } catch {}
 }
