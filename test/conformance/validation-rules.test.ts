@@ -64,5 +64,5 @@ t.test('CustomResourceValidationRules: what was broken before a rule came may st
   }
   t.match(answer, { code: 200, warnings: [broken] })
   t.match(await change(2, 1), { code: 422 })
-  t.match(await change(6, 1), { code: 200, warnings: [] })
+  t.match(await change(6, 1), { code: 200, warnings: { length: 0 } })
 })

@@ -112,7 +112,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     t.same([all.items.map(({ key }) => key), all.count, all.more], [names, 1_200, false])
     const some = await near.range({ key: '/many/', end: '/many0', limit: 700 })
     t.same([some.items.length, some.count, some.more], [700, 1_200, true])
-    t.match(await near.range({ key: '/many/', end: '/many0', countOnly: true }), { items: [], count: 1_200 })
+    t.match(await near.range({ key: '/many/', end: '/many0', countOnly: true }), { items: { length: 0 }, count: 1_200 })
   })
 
   await t.test('transactions are decided as ours are', async (t) => {
@@ -141,7 +141,7 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     })
     t.match(await near.txn({ compare, success: [], failure: [{ type: 'range', key: 'k' }] }), {
       succeeded: false,
-      results: [{ items: [] }],
+      results: [{ items: { length: 0 } }],
     })
   })
 

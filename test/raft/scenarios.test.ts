@@ -91,7 +91,12 @@ t.test("promises wait for the disk, the leader's appends do not", async (t) => {
   const member = alone({ preVote: false })
   member.node.step({ type: 'vote', from: 2, to: 1, term: 1, lastIndex: 0, lastTerm: 0, transfer: false, ...news })
   const ready = member.node.ready()
-  t.match(ready, { mustSync: true, hardState: { term: 1, vote: 2 }, messages: [], messagesAfterPersist: [{ type: 'voteResponse' }] })
+  t.match(ready, {
+    mustSync: true,
+    hardState: { term: 1, vote: 2 },
+    messages: { length: 0 },
+    messagesAfterPersist: [{ type: 'voteResponse' }],
+  })
   member.disk.setHardState(ready.hardState ?? member.disk.initialState().hardState)
   member.node.advance(ready)
 

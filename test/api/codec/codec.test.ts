@@ -189,7 +189,7 @@ t.test('an object is kept as a Go round trip would keep it', async (t) => {
     'Pod',
     '{"metadata":{"name":"p","creationTimestamp":null,"labels":{},"annotations":{"a":""}},"spec":{"hostNetwork":false,"containers":[{"name":"c","image":"","env":[],"resources":{"limits":{"cpu":"1000m","memory":1024}},"securityContext":{"runAsUser":0,"privileged":false}}]},"status":null}',
   )
-  t.match(object, { metadata: { labels: {} }, spec: { containers: [{ env: [] }] } }, 'whoever judges it sees what holds nothing')
+  t.match(object, { metadata: { labels: {} }, spec: { containers: [{ env: { length: 0 } }] } }, 'whoever judges it sees what holds nothing')
   t.same(omitEmpty(object, schemaOf('v1', 'Pod').schema), {
     apiVersion: 'v1',
     kind: 'Pod',

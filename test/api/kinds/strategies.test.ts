@@ -371,7 +371,7 @@ t.test('a write of status takes along no metadata where upstream lets none throu
     const of = kind(apiVersion, name)
     const old = created(of, { apiVersion, kind: name, metadata: { name: 'x', ...marks } })
     const stripped = updated(of, old, (object) => Object.assign(object, { metadata: { name: 'x' }, status: { conditions: [] } }), 'status')
-    t.match(stripped, { metadata: marks, status: { conditions: [] } }, name)
+    t.match(stripped, { metadata: marks, status: { conditions: { length: 0 } } }, name)
     const bare = created(of, { apiVersion, kind: name, metadata: { name: 'x' } })
     const marked = updated(of, bare, ({ metadata }) => Object.assign(metadata, marks), 'status')
     t.strictSame(marked.metadata, bare.metadata, name)

@@ -82,7 +82,7 @@ t.test('the node registers itself with its CSINode and renews its lease', async 
   t.match(node.metadata.annotations['troupe.dev/runtime-level'], /^(ns|plain)$/)
   t.match(await until('a CSINode', () => api.get('csinodes.storage.k8s.io', 'n1')), {
     metadata: { ownerReferences: [{ kind: 'Node', name: 'n1', uid: node.metadata.uid }] },
-    spec: { drivers: [] },
+    spec: { drivers: { length: 0 } },
   })
   t.match(await until('a lease', () => api.get('leases.coordination.k8s.io', 'kube-node-lease/n1')), {
     spec: { holderIdentity: 'n1', leaseDurationSeconds: 40 },

@@ -106,7 +106,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     const made = await change('a', 0, '1', lease)
     const base = made.header?.revision ?? 0
     t.equal(made.succeeded, true)
-    t.match(await change('a', 0, '2'), { succeeded: false, responses: [], header: { revision: base } })
+    t.match(await change('a', 0, '2'), { succeeded: false, responses: { length: 0 }, header: { revision: base } })
     for (const name of ['b', 'c', 'd', 'e']) await change(name, 0, '1')
 
     const first = await client.call(`${kv}/Range`, { ...prefix, limit: 2 })
@@ -125,7 +125,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     const next = await client.call(`${kv}/Range`, from)
     t.same(keys(next), [object('c'), object('d')])
     t.equal(text(next.kvs[1]?.value), '1')
-    t.match(await client.call(`${kv}/Range`, { ...prefix, count_only: true }), { count: 4, kvs: [] })
+    t.match(await client.call(`${kv}/Range`, { ...prefix, count_only: true }), { count: 4, kvs: { length: 0 } })
     const seen = [`put ${object('d')}=2@${base + 5} was 1`, `delete ${object('c')}=@${base + 6} was 1`]
     t.same(await events(watched, 2), seen)
     watched.close()
@@ -245,7 +245,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await client.call(`${kv}/DeleteRange`, { key: bytes('b') })
     t.same(await events(stream, 1), [`delete b=@${base + 4}`], 'no puts were wanted of b')
     stream.send({ progress_request: {} })
-    t.match(await stream.next(), { watch_id: -1, header: { revision: base + 4 }, events: [] })
+    t.match(await stream.next(), { watch_id: -1, header: { revision: base + 4 }, events: { length: 0 } })
     stream.send({ cancel_request: { watch_id: 0 } })
     t.match(await stream.next(), { canceled: true, watch_id: 0 })
     stream.close()
