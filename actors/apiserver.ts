@@ -1,15 +1,17 @@
 /** The API server, on sockets. */
 import { apiServerActor } from '../src/apiserver/actor.js'
+import { createAgents } from '../src/apiserver/drivers/agents.js'
 import { openAuditLog } from '../src/apiserver/drivers/audit-log.js'
 import { nodeCiphers } from '../src/apiserver/drivers/ciphers.js'
 import { createHeaderCompression } from '../src/apiserver/drivers/compression.js'
 import { createCrypto } from '../src/apiserver/drivers/crypto.js'
-import { httpForwarding } from '../src/apiserver/drivers/forwarding.js'
+import { createForwarding, httpForwarding } from '../src/apiserver/drivers/forwarding.js'
 import { httpListener } from '../src/apiserver/drivers/http.js'
 import { openApiFromPool } from '../src/apiserver/drivers/open-api.js'
-import { httpOutbound } from '../src/apiserver/drivers/outbound.js'
+import { createOutbound, httpOutbound } from '../src/apiserver/drivers/outbound.js'
 import { processUsage } from '../src/apiserver/drivers/usage.js'
 import { runActor } from '../src/kernel/thread/entry.js'
+import { controlPlaneDialer } from '../src/node/network/drivers/dial.js'
 
 void runActor(apiServerActor, {
   createCrypto,
@@ -20,6 +22,10 @@ void runActor(apiServerActor, {
   outbound: httpOutbound,
   usage: processUsage,
   forwarding: httpForwarding,
+  throughPodNetwork(network) {
+    const agents = createAgents(controlPlaneDialer(network))
+    return { outbound: createOutbound(agents), forwarding: createForwarding(agents) }
+  },
   compileOpenApi: openApiFromPool({
     jobs: new URL('./jobs.js', import.meta.url),
     descriptions: new URL('../src/api/generated/descriptions.json.gz', import.meta.url),

@@ -16,7 +16,7 @@ import { authenticationConfig, frontProxyOf } from './aggregation/authentication
 import { createAudit } from './audit/audit.js'
 import { createSecretTokens } from './authn/secret-tokens.js'
 import { userOfSender } from './authn/sender.js'
-import { bootstrapPolicy, dnsPolicy } from './authz/bootstrap-policy.js'
+import { bootstrapPolicy, dnsPolicy, podNetworkPolicy } from './authz/bootstrap-policy.js'
 import { escalationPlugin } from './authz/escalation-plugin.js'
 import type { ApiServerConfig } from './config.js'
 import type { CreateCrypto } from './crypto.js'
@@ -34,6 +34,8 @@ import { createResources, type ResourceSettings } from './resource/resources.js'
 
 export interface ApiServerPorts extends ExtraPorts {
   readonly createCrypto: CreateCrypto
+  /** Replacements for the ports that connect to pods. */
+  readonly throughPodNetwork?: (network: NonNullable<ApiServerConfig['podNetwork']>) => Pick<ExtraPorts, 'outbound' | 'forwarding'>
   /** Absent on a stage without sockets: then only the cast is served. */
   readonly listener?: Listener
   readonly compression: CreateHeaderCompression
@@ -48,7 +50,8 @@ const drainMs = 2_000
 
 export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiServerPorts> = {
   role: 'apiserver',
-  async init(context, config, ports) {
+  async init(context, config, given) {
+    const ports = { ...given, ...(config.podNetwork && given.throughPodNetwork?.(config.podNetwork)) }
     const crypto = await ports.createCrypto({ signing: config.serviceAccountKey, verifying: config.serviceAccountPublicKeys ?? [] })
     const registry = builtinRegistry(config)
     let address = { host: config.host, port: config.port }
@@ -235,6 +238,7 @@ function resourceSettings(
     bootstrapObjects: [
       ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])]),
       ...(config.nameServer ? dnsPolicy() : []),
+      ...(config.podNetwork ? podNetworkPolicy() : []),
       ...flowControlObjects,
       ...(config.providesVolumes ? [defaultStorageClass] : []),
     ],

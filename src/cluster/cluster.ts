@@ -24,6 +24,7 @@ import { openEtcd } from './drivers/etcd.js'
 import { openExternalEtcd } from './drivers/external-etcd.js'
 import { keptFrontProxy } from './drivers/front-proxy.js'
 import { claimLoopback, type LoopbackShare } from './drivers/loopback.js'
+import { placeNameServer } from './drivers/network.js'
 import { createPki } from './drivers/pki.js'
 import { probePort, probePorts } from './drivers/port.js'
 import { exitCode, httpStatus } from './drivers/probes.js'
@@ -31,10 +32,10 @@ import { entryOf } from './entries.js'
 import { createEventStream } from './event-stream.js'
 import { renderKubeconfig } from './kubeconfig.js'
 import { watchForLoss } from './lost-store.js'
-import { type NameServer, nameServerOf } from './name-server.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents, withLoopbackShare } from './options.js'
 import type { ClusterPki, EtcdAccess, PkiRequest } from './pki.js'
 import { sparesOf, withProcesses } from './placement.js'
+import { withPodNetwork } from './pod-network.js'
 import { leave, untilReady } from './readiness.js'
 import { type ScheduledBackups, startBackups } from './scheduled-backups.js'
 import { type ClusterStore, createClusterStore } from './store.js'
@@ -186,7 +187,7 @@ class Run {
     const etcd = await openEtcd(dataDir, this.#settings, this.#pkiRequest())
     if (etcd) this.#etcd = etcd.access
     const frontProxy = await keptFrontProxy(dataDir, name)
-    const nameServer = await this.#nameServer()
+    const nameServer = await placeNameServer(this.#settings)
     const externalEtcd = await openExternalEtcd(dataDir, this.#settings)
     const surroundings = {
       directory: dataDir.path,
@@ -245,7 +246,11 @@ class Run {
 
   /** Pods, nodes and Services of the process runtime live on this machine's loopback, beside those of other clusters. */
   async #claimAddresses(dataDir: DataDir): Promise<void> {
-    if (this.#settings.runtime !== 'process') return
+    if (this.#settings.runtime === 'sim') return
+    if (this.#settings.runtime !== 'process') {
+      this.#settings = withPodNetwork(this.#settings)
+      return
+    }
     const state = await dataDir.readState()
     const known = state['loopback']
     this.#loopback = await claimLoopback(typeof known === 'number' ? known : undefined)
@@ -280,17 +285,6 @@ class Run {
     const chosen = typeof last === 'number' ? await probePort(host, last).catch(() => probePort(host, 0)) : await probePort(host, 0)
     await dataDir.writeState({ ...(await dataDir.readState()), port: chosen })
     return chosen
-  }
-
-  async #nameServer(): Promise<NameServer | undefined> {
-    const at = nameServerOf(this.#settings)
-    if (!at) return undefined
-    const isFree = () =>
-      probePort(at.service, 53).then(
-        () => true,
-        () => false,
-      )
-    return { ...at, isServed: this.#settings.components?.hasProxies !== false && (await isFree()) }
   }
 
   /** Those of the API servers after the first. */

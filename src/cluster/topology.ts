@@ -18,6 +18,7 @@ import type { Backoff, ChildSpec, SupervisorSpec, WorkerSpec } from '../kernel/s
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from './pki.js'
+import { apiServerNetwork, proxyNetwork } from './pod-network.js'
 
 /**
  * Controllers with little to do, or whose work can wait a moment. They sit in one thread: a thread each would cost ten
@@ -255,7 +256,8 @@ function apiServers(settings: ClusterSettings, around: Surroundings, replicas: r
   })
 }
 
-function apiServerConfig(settings: ClusterSettings, { pki, frontProxy, nameServer }: Surroundings, replicas: readonly string[]): object {
+function apiServerConfig(settings: ClusterSettings, around: Surroundings, replicas: readonly string[]): object {
+  const { pki, frontProxy, nameServer } = around
   return {
     host: settings.host,
     replicas,
@@ -267,6 +269,7 @@ function apiServerConfig(settings: ClusterSettings, { pki, frontProxy, nameServe
     providesVolumes: !settings.components?.controllersOff.includes(provisioner),
     ...(frontProxy ? { proxyClient: { ca: frontProxy.caCertificate, certificate: frontProxy.certificate, key: frontProxy.key } } : {}),
     ...(nameServer ? { nameServer: { ip: nameServer.ip, port: nameServer.port } } : {}),
+    ...apiServerNetwork(settings, around),
     ...settings.components?.apiServer,
   }
 }
@@ -295,6 +298,12 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, around: S
             ...components?.kubelet,
           }),
         ]
-  const proxy = () => worker('proxy', `proxy-${node.name}`, { node: node.name, nodeIp: node.ip, runtime: settings.runtime })
+  const proxy = () =>
+    worker('proxy', `proxy-${node.name}`, {
+      node: node.name,
+      nodeIp: node.ip,
+      runtime: settings.runtime,
+      ...proxyNetwork(node, settings, around),
+    })
   return supervisor(`${node.name}-actors`, [...kubelets, ...(components?.hasProxies === false ? [] : [proxy()])])
 }

@@ -8,7 +8,7 @@ import { clusterRoles } from './bootstrap-cluster-roles.js'
 import { controllerRoles } from './bootstrap-controller-roles.js'
 import { namespaceRoles } from './bootstrap-namespace-roles.js'
 import type { BindingSpec, RoleSpec } from './bootstrap-notation.js'
-import { castBindings, castRoles, dnsBinding, dnsRole } from './cast-policy.js'
+import { castBindings, castRoles, dnsBinding, dnsRole, networkPolicyBinding, networkPolicyRole } from './cast-policy.js'
 import { optionalPolicy } from './optional-policy.js'
 import { rbacGroup } from './policy.js'
 
@@ -33,6 +33,11 @@ export function bootstrapPolicy(on: readonly string[] = []): BootstrapObject[] {
 /** What the cluster's DNS may do. */
 export function dnsPolicy(): BootstrapObject[] {
   return [roleObject(dnsRole), bindingObject(dnsBinding)]
+}
+
+/** Lets the proxies read what they need to enforce NetworkPolicy. */
+export function podNetworkPolicy(): BootstrapObject[] {
+  return [roleObject(networkPolicyRole), bindingObject(networkPolicyBinding)]
 }
 
 function roleObject({ name, namespace, labels, aggregates, rules }: RoleSpec): BootstrapObject {

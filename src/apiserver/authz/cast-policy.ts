@@ -30,3 +30,14 @@ export const dnsBinding: BindingSpec = {
   role: 'ClusterRole system:coredns',
   subjects: ['ServiceAccount kube-system coredns'],
 }
+
+export const networkPolicyRole: RoleSpec = {
+  name: 'troupe:network-policy',
+  rules: [on('list,watch', '', 'pods,namespaces'), on('list,watch', 'networking.k8s.io', 'networkpolicies')],
+}
+
+export const networkPolicyBinding: BindingSpec = {
+  name: 'troupe:network-policy',
+  role: 'ClusterRole troupe:network-policy',
+  subjects: ['User system:kube-proxy'],
+}
