@@ -1,0 +1,293 @@
+/** The pod network with the real kernel, ip and nft, in a user namespace. A pod here is a bare network namespace. */
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, symlinkSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { setTimeout as delay } from 'node:timers/promises'
+import t from 'tap'
+import { createAgents } from '../../../src/apiserver/drivers/agents.js'
+import { createOutbound } from '../../../src/apiserver/drivers/outbound.js'
+import { createProber } from '../../../src/node/kubelet/drivers/prober.js'
+import { connectNetwork } from '../../../src/node/network/drivers/client.js'
+import { controlPlaneDialer, nodeDialer } from '../../../src/node/network/drivers/dial.js'
+import { namespaceSockets } from '../../../src/node/network/drivers/namespace-sockets.js'
+import { openPodNetwork } from '../../../src/node/network/drivers/pod-network.js'
+import { hostSockets as host } from '../../../src/node/network/drivers/relay.js'
+import { openRouter } from '../../../src/node/network/drivers/router.js'
+import { dnsPod, policyRules } from '../../../src/node/proxy/policy-table.js'
+import { serviceRules } from '../../../src/node/proxy/service-table.js'
+import { enterOwnNetwork } from '../../support/own-network.js'
+
+const outside = '198.51.100.1'
+await enterOwnNetwork({
+  tools: ['nft', 'conntrack'],
+  setup: [
+    'link add lan up type veth peer name far',
+    'link set far up',
+    `addr add ${outside}/24 dev lan`,
+    'route add default via 198.51.100.2',
+  ],
+})
+t.setTimeout(300_000)
+const directory = '/run'
+execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', directory])
+
+const nodes = [1, 2].map((n) => ({ name: `node-${n}`, ip: `172.30.0.${n + 1}`, podCidr: `10.244.${n}.0/24` }))
+const config = {
+  socket: `${directory}/net.sock`,
+  gateway: '172.30.0.1',
+  ranges: ['172.30.0.0/24', '10.244.0.0/16', '10.96.0.0/16'],
+  serviceCidr: '10.96.0.0/16',
+  // The second node is announced by its rules.
+  nodes: nodes.slice(0, 1),
+  apiServers: [{ host: '127.0.0.1', port: 6443 }],
+  dns: { ip: '10.244.0.10', server: { host: '127.0.0.1', port: 5353 } },
+  hasProxies: true,
+}
+const network = await openPodNetwork({ runDirectory: directory, config })
+const client = connectNetwork(config.socket)
+const router = { connect: (address) => network.dial(address) }
+const pods = []
+const cleanups = [() => network.close()]
+t.teardown(() => Promise.all(cleanups.map((cleanup) => cleanup())))
+
+/** Answers with its name and the client's address, over TCP and UDP. */
+async function serve(sockets, name, port, host = '0.0.0.0') {
+  const tcp = await sockets.listen({ host, port })
+  tcp.unref().on('connection', (socket) =>
+    socket
+      .on('error', () => {})
+      .unref()
+      .end(`${name} ${socket.remoteAddress}`),
+  )
+  const udp = await sockets.bindUdp({ host, port })
+  udp.unref().on('message', (_, from) => udp.send(`${name} ${from.address}`, from.port, from.address))
+}
+
+async function sync({ services = [], policies = [] } = {}) {
+  const namespaces = ['default', 'other', 'kube-system'].map((name) => ({ metadata: { name, labels: { name } } }))
+  const rulesOf = (node) => ({
+    node,
+    services: serviceRules({ node, services, slices: services.map(({ slice }) => slice) }),
+    policies: policyRules({ node: node.name, policies, namespaces, pods: [...pods, dnsPod(config.dns.ip)] }),
+  })
+  return (await Promise.all(nodes.map((node) => client.request('rules', rulesOf(node))))).flat()
+}
+
+async function startPod(name, number, namespace = 'default') {
+  const node = `node-${number}`
+  const ip = `10.244.${number}.${10 + pods.length}`
+  const spec = { nodeName: node, containers: [{ ports: [{ name: 'admin', containerPort: 81 }] }] }
+  pods.push({ metadata: { name, namespace, uid: name, labels: { name } }, spec, status: { podIP: ip } })
+  const child = spawn('unshare', ['-n', 'sh', '-c', 'echo; exec cat'])
+  await once(child.stdout, 'data')
+  const sockets = namespaceSockets(`/proc/${child.pid}/ns/net`)
+  cleanups.push(sockets.close, () => child.kill())
+  await network.attach(name, { node, namespace, name, uid: name, ip, hostNetwork: false }, child.pid)
+  for (const port of [80, 81]) await serve(sockets, name, port)
+  return { ...sockets, ip, node, pid: child.pid }
+}
+
+function service(clusterIP, targets, { protocol = 'TCP', nodePort, status, ...spec } = {}) {
+  const slice = {
+    metadata: { namespace: 'default', labels: { 'kubernetes.io/service-name': clusterIP } },
+    addressType: 'IPv4',
+    ports: [{ protocol, port: 80 }],
+    endpoints: targets.map(({ ip, node, hints }) => ({ addresses: [ip], nodeName: node, hints })),
+  }
+  return {
+    metadata: { namespace: 'default', name: clusterIP },
+    spec: { clusterIP, ports: [{ protocol, port: 8, nodePort }], ...spec },
+    status,
+    slice,
+  }
+}
+
+const policy = (name, type, ...rules) => ({
+  metadata: { namespace: 'default', name },
+  spec: { podSelector: { matchLabels: { name } }, policyTypes: [type], [type.toLowerCase()]: rules },
+})
+const get = (from, host, port = 80) =>
+  from
+    .connect({ host, port })
+    .then(text)
+    .catch((error) => error.code)
+const isDropped = (...args) => Promise.race([get(...args).then(() => false), delay(300, true)])
+async function backends(...args) {
+  const answers = []
+  for (let i = 0; i < 30; i++) answers.push((await get(...args)).split(' ')[0])
+  return [...new Set(answers)].sort().join()
+}
+async function udpClient(from) {
+  const socket = (await from.bindUdp({ host: '0.0.0.0', port: 0 })).unref()
+  return async (host, port) => {
+    socket.send('?', port, host)
+    return String((await once(socket, 'message', { signal: AbortSignal.timeout(20_000) }))[0])
+  }
+}
+
+await sync()
+const [a, b, c] = await Promise.all([startPod('a', 1), startPod('b', 1), startPod('c', 2, 'other')])
+await serve(host, 'api', 6443, '127.0.0.1')
+await serve(host, 'dns', 5353, '127.0.0.1')
+await serve(host, 'outside', 9000)
+
+t.test('pods reach each other without NAT, the API server and DNS', async (t) => {
+  t.equal(await get(a, b.ip), `b ${a.ip}`)
+  t.equal(await get(a, c.ip), `c ${a.ip}`)
+  t.match(await get(c, config.gateway, 6443), /^api/)
+  t.match(await get(c, config.dns.ip, 53), /^dns/)
+  t.match(await (await udpClient(a))(config.dns.ip, 53), /^dns/)
+  t.equal(await get(a, '10.244.9.9'), 'EHOSTUNREACH')
+  t.notMatch(String(execFileSync('ip', ['route'])), /10\.244|172\.30/, 'the host has no new route')
+  t.equal(String(execFileSync('nft', ['list', 'ruleset'])), '', 'and no rule')
+})
+
+t.test('cluster IPs', async (t) => {
+  const hinted = [b, c].map((pod) => ({ ...pod, hints: { forNodes: [{ name: pod.node }] } }))
+  const services = [
+    service('10.96.0.2', [b, c]),
+    service('10.96.0.3', [a]),
+    service('10.96.0.4', []),
+    service('10.96.0.5', [b, c], { sessionAffinity: 'ClientIP' }),
+    service('10.96.0.6', [b], { internalTrafficPolicy: 'Local' }),
+    service('10.96.0.7', hinted),
+    service('10.96.0.8', [b], { protocol: 'SCTP' }),
+  ]
+  await sync({ services })
+  t.equal(await backends(a, '10.96.0.2', 8), 'b,c')
+  t.equal(await get(c, '10.96.0.3', 8), `a ${c.ip}`, 'keep the source address')
+  t.equal(await get(a, '10.96.0.3', 8), `a ${nodes[0].ip}`, 'hairpin')
+  t.equal(await get(a, '10.96.0.4', 8), 'ECONNREFUSED', 'no endpoints')
+  t.equal(await get(a, '10.96.0.2', 9), 'ECONNREFUSED', 'no such port')
+  t.equal(await backends(a, '10.96.0.6', 8), 'b')
+  t.ok(await isDropped(c, '10.96.0.6', 8), 'no local endpoint')
+  t.equal(await backends(a, '10.96.0.7', 8), 'b', 'topology hints')
+  const chosen = await backends(a, '10.96.0.5', 8)
+  t.match(chosen, /^[bc]$/, 'session affinity')
+  await sync({ services: [service('10.96.0.5', [a, b, c], { sessionAffinity: 'ClientIP' })] })
+  t.equal(await backends(a, '10.96.0.5', 8), chosen, 'which survives a new endpoint')
+  t.equal(await get(a, '10.96.0.2', 8), 'EHOSTUNREACH', 'a deleted Service')
+})
+
+t.test('NodePorts, external IPs and load balancers', async (t) => {
+  const status = { loadBalancer: { ingress: [{ ip: '198.51.100.9' }] } }
+  const services = [
+    service('10.96.0.2', [c], { nodePort: 30001, externalIPs: ['198.51.100.8'], status, loadBalancerSourceRanges: [`${a.ip}/32`] }),
+    service('10.96.0.3', [c], { nodePort: 30002, externalTrafficPolicy: 'Local', healthCheckNodePort: 30003 }),
+    service('10.96.0.4', [c], { nodePort: 6443 }),
+    service('10.96.0.5', [c], { status: { loadBalancer: { ingress: [{ ip: '127.0.0.9' }] } } }),
+  ]
+  t.match(await sync({ services }), [{ address: 'TCP/127.0.0.1:6443', message: /EADDRINUSE/ }])
+  t.equal(await get(router, nodes[0].ip, 30001), `c ${nodes[0].ip}`)
+  t.equal(await get(a, nodes[1].ip, 30002), `c ${a.ip}`, 'Local keeps the source address')
+  t.ok(await isDropped(router, nodes[0].ip, 30002))
+  for (const port of [30001, 30002]) t.match(await get(host, '127.0.0.1', port), /^c /)
+  t.match(await get(host, '127.0.0.9', 8), /^c /)
+  for (const ip of ['198.51.100.8', '198.51.100.9']) t.match(await get(a, ip, 8), /^c /)
+  t.ok(await isDropped(b, '198.51.100.9', 8), 'outside the source ranges')
+  const prober = createProber(nodeDialer(config.socket, 'node-1'))
+  const health = ({ ip }) => prober.http({ scheme: 'http', host: ip, port: 30003, path: '/', headers: [], timeoutMs: 20_000 })
+  t.match(await Promise.all(nodes.map(health)), [{ message: /503/ }, { message: /"localEndpoints":1/ }])
+  await sync()
+  t.equal(await get(host, '127.0.0.1', 30001), 'ECONNREFUSED')
+})
+
+t.test('a UDP flow moves when its endpoint is replaced', async (t) => {
+  const [fromPod, fromHost] = await Promise.all([a, host].map(udpClient))
+  for (const [name, pod] of Object.entries({ b, c })) {
+    await sync({ services: [service('10.96.0.2', [pod], { protocol: 'UDP', nodePort: 30001 })] })
+    t.equal(await fromPod('10.96.0.2', 8), `${name} ${a.ip}`)
+    t.match(await fromHost('127.0.0.1', 30001), `${name} `)
+  }
+})
+
+t.test('a table larger than one netlink message', async (t) => {
+  await sync({ services: Array.from({ length: 500 }, (_, i) => service(`10.96.${1 + (i >> 8)}.${i & 255}`, [b, c])) })
+  t.equal(await backends(a, '10.96.2.200', 8), 'b,c')
+})
+
+t.test('ingress policies', async (t) => {
+  const services = [service('10.96.0.2', [b])]
+  const allow = (...rules) => sync({ services, policies: [policy('b', 'Ingress', ...rules)] })
+  await allow()
+  t.same(await Promise.all([isDropped(a, b.ip), isDropped(c, '10.96.0.2', 8)]), [true, true])
+  t.match(await get(b, a.ip), /^a /, 'replies pass')
+  t.match(await get(b, '10.96.0.2', 8), /^b /, 'the pod reaches itself')
+  t.match(await text(await network.dial({ node: b.node, host: b.ip, port: 80 })), /^b /, 'probes pass')
+  const cases = {
+    podSelector: [{ from: [{ podSelector: {} }] }, [a, 80], [c, 80]],
+    namespaceSelector: [{ from: [{ namespaceSelector: { matchLabels: { name: 'other' } } }] }, [c, 80], [a, 80]],
+    ipBlock: [{ from: [{ ipBlock: { cidr: '0.0.0.0/0', except: [nodes[0].podCidr] } }, { ipBlock: { cidr: '::/0' } }] }, [c, 80], [a, 80]],
+    'named port': [{ ports: [{ port: 'admin' }] }, [a, 81], [a, 80]],
+    'port range': [{ ports: [{ port: 70, endPort: 80 }, { protocol: 'UDP' }] }, [a, 80], [a, 81]],
+  }
+  for (const [name, [rule, allowed, denied]] of Object.entries(cases)) {
+    await allow(rule)
+    t.match(await get(allowed[0], b.ip, allowed[1]), /^b /, `${name} allows`)
+    t.ok(await isDropped(denied[0], b.ip, denied[1]), `${name} denies`)
+  }
+})
+
+t.test('egress policies hold from the first packet of a new pod', async (t) => {
+  const dns = { to: [{ namespaceSelector: {}, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }], ports: [{ port: 53 }] }
+  const policies = [policy('d', 'Egress', dns)]
+  await sync({ policies })
+  const starting = startPod('d', 1)
+  t.equal(await Promise.race([starting, delay(500, 'waiting')]), 'waiting')
+  await sync({ policies })
+  const d = await starting
+  t.ok(await isDropped(d, a.ip))
+  t.match(await get(d, config.dns.ip, 53), /^dns/)
+  await sync()
+  t.match(await get(d, a.ip), /^a /)
+})
+
+t.test('hostPorts last as long as the sandbox', async (t) => {
+  t.same(
+    await client.request('hostPorts', { uid: 'd', mappings: [{ protocol: 'TCP', hostIP: '', hostPort: 8080, containerPort: 80 }] }),
+    [],
+  )
+  t.match(await get(host, '127.0.0.1', 8080), /^d /)
+  t.equal(await get(c, nodes[0].ip, 8080), `d ${c.ip}`)
+  t.match(await text(await network.dial({ node: 'node-1', host: '127.0.0.1', port: 8080 })), /^d /)
+  await network.detach('d')
+  t.same([await get(host, '127.0.0.1', 8080), await get(c, nodes[0].ip, 8080)], ['ECONNREFUSED', 'ECONNREFUSED'])
+})
+
+t.test('the control plane reaches pods', async (t) => {
+  await serve(c, 'private', 82, '127.0.0.1')
+  t.equal(await text(await network.dialInPod(c.pid, 82)), 'private 127.0.0.1')
+  const echo = createServer((request, response) => request.pipe(response.setHeader('connection', 'close')))
+  const listener = await c.listen({ host: c.ip, port: 83 })
+  listener.unref().on('connection', (socket) => echo.emit('connection', socket))
+  const outbound = createOutbound(createAgents(controlPlaneDialer(config)))
+  const body = 'x'.repeat(3 << 20)
+  const post = (port) =>
+    outbound.request({ url: 'http://hook.other.svc' }, { method: 'POST', body, at: { host: c.ip, port }, timeoutMs: 20_000 })
+  t.equal((await post(83)).body.length, body.length)
+  await t.rejects(post(82), { details: { reason: `dial tcp ${c.ip}:82: connect: connection refused` } })
+})
+
+const which = (tool) => String(spawnSync('sh', ['-c', 'command -v "$0"', tool]).stdout).trim()
+
+t.test(
+  'egress through slirp4netns',
+  { skip: which('slirp4netns') ? network.warnings[0] : 'slirp4netns is missing: apt-get install slirp4netns' },
+  async (t) => {
+    t.match(await get(a, outside, 9000), /^outside/)
+    t.match(await (await udpClient(a))(outside, 9000), /^outside/)
+  },
+)
+
+t.test('egress through pasta', { skip: which('pasta') ? network.warnings[0] : 'pasta is missing: apt-get install passt' }, async (t) => {
+  mkdirSync(`${directory}/bin`)
+  for (const tool of ['pasta', 'ip', 'nft', 'nsenter', 'unshare', 'sh', 'cat']) symlinkSync(which(tool), `${directory}/bin/${tool}`)
+  process.env.PATH = `${directory}/bin`
+  const second = await openRouter(`${directory}/second`, config)
+  t.teardown(second.close)
+  t.equal(second.egressProblem, undefined)
+  execFileSync('ip', ['addr', 'add', '198.51.100.3/24', 'dev', 'lan'])
+  t.match(await get(second.sockets, '198.51.100.3', 9000), /^outside/)
+})
