@@ -1,4 +1,4 @@
-// The same controller without the bug: the copy's name is decided by what it is a copy of, so that there cannot be two. See simulate.md.
+// The fixed controller: the copy has a deterministic name, so it cannot be created twice. See simulate.md.
 import { configMaps } from 'troupe/sim'
 import { scenario as stale } from './simulate.stale.mjs'
 
@@ -13,7 +13,7 @@ async function reconcile(client, { namespace, name }, cache) {
       data: shop.data,
     })
   } catch (error) {
-    // There is one, whatever the cache showed.
+    // An earlier reconcile may have created the copy already.
     if (error.status?.reason !== 'AlreadyExists') throw error
   }
 }

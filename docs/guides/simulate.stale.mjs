@@ -1,7 +1,7 @@
-// A controller with a bug: it believes its cache. See simulate.md.
+// A controller with a bug: it trusts a cache that may be stale. See simulate.md.
 import { configMaps } from 'troupe/sim'
 
-// For each ConfigMap of a shop there is to be one copy.
+// Keeps one copy of each ConfigMap labelled app=shop.
 async function reconcile(client, { namespace, name }, cache) {
   const shop = cache.get(configMaps, name, namespace)
   if (shop?.metadata.labels?.app !== 'shop') return
@@ -18,7 +18,7 @@ async function reconcile(client, { namespace, name }, cache) {
 export const scenario = {
   name: 'copies',
   controllers: { copier: { watches: configMaps, reconcile } },
-  // What users do. Each request may fail, and what was not answered may have been done.
+  // The workload. Any request can fail, and a request with no response may still have taken effect.
   async play({ client, until }) {
     const namespace = 'default'
     const shop = {
@@ -27,11 +27,11 @@ export const scenario = {
       metadata: { name: 'shop', namespace, labels: { app: 'shop' } },
       data: { sells: 'tea' },
     }
-    await until('there is a shop', async () => {
+    await until('the shop exists', async () => {
       const found = await client.get(configMaps, 'shop', { namespace }).catch(() => undefined)
       return (found ?? (await client.create(configMaps, shop))) !== undefined
     })
-    await until('there is a copy', async () => {
+    await until('the copy exists', async () => {
       const { items } = await client.list(configMaps, { namespace, labelSelector: 'copyOf=shop' })
       return items.length > 0
     })

@@ -5,18 +5,18 @@
 
 /** The mutants by name, with what each does wrong. */
 export const apiServerMutants = {
-  'conflict-check-left-out': "an update is made whatever resourceVersion it was made from, over somebody else's",
-  'delete-preconditions-ignored': 'a delete does not look at the uid and the resourceVersion that it was meant for',
-  'deletion-taken-back': 'an update of an object that is being deleted takes the deletion back',
-  'status-raises-generation': 'a change of status counts as a change of what is asked for',
+  'conflict-check-left-out': 'updates skip the resourceVersion check and overwrite concurrent writes',
+  'delete-preconditions-ignored': 'deletes ignore their uid and resourceVersion preconditions',
+  'deletion-taken-back': 'an update clears an object\'s deletionTimestamp',
+  'status-raises-generation': 'a status change increments generation',
   'finalizers-not-awaited': 'an object with finalizers is deleted at once',
   'binding-overwrites': 'a pod that is bound can be bound again, to another node',
-  'grace-ignored': 'a pod is gone at once when it is deleted, while its containers run',
-  'eviction-uncharged': 'an eviction takes nothing from the disruption budget',
-  'watch-from-now': 'a watch from a resourceVersion begins at what is newest',
-  'watch-before-its-list': 'a watch from a resourceVersion tells again what the list had',
-  'watch-modified-as-added': 'a watch tells every change as ADDED',
-  'watch-goes-back': 'a watch that was idle begins two events back',
+  'grace-ignored': 'a deleted pod is removed immediately, while its containers still run',
+  'eviction-uncharged': 'an eviction does not decrement the disruption budget',
+  'watch-from-now': 'a watch ignores its resourceVersion and starts at the latest revision',
+  'watch-before-its-list': 'a watch repeats changes that its list already included',
+  'watch-modified-as-added': 'a watch reports every change as ADDED',
+  'watch-goes-back': 'an idle watch resumes two events too early',
 } as const
 
 export type ApiServerMutant = keyof typeof apiServerMutants

@@ -10,12 +10,12 @@ export class InvariantError extends Error {
 
 /** Throws InvariantError unless `condition` holds. `message` states what should have been true. */
 export function assert(condition: unknown, message: string): asserts condition {
-  if (!condition) throw new InvariantError(message)
+  if (!condition) throw new InvariantError(`Assertion failed: ${message}`)
 }
 
 /** The value, which must not be undefined or null. */
 export function defined<T>(value: T | undefined | null, message: string): T {
-  if (value === undefined || value === null) throw new InvariantError(message)
+  if (value === undefined || value === null) throw new InvariantError(`Assertion failed: ${message}`)
   return value
 }
 

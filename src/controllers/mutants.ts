@@ -5,18 +5,18 @@
 
 /** The mutants by name, with what each does wrong. */
 export const controllerMutants = {
-  'own-writes-forgotten': 'a controller acts on what its caches show, though they have not seen its own last write',
-  'rollout-unbounded': 'a rolling update heeds neither maxSurge nor maxUnavailable',
-  'status-never-settles': 'the Deployment controller writes the status again each time it looks',
-  'start-leaves-trace': 'the Deployment controller writes into each Deployment how often it was started',
-  'daemon-pods-doubled': 'a node gets two pods of a DaemonSet, and both stay',
+  'own-writes-forgotten': 'a controller acts on a cache that is older than its own last write',
+  'rollout-unbounded': 'a rolling update ignores maxSurge and maxUnavailable',
+  'status-never-settles': 'the Deployment controller rewrites the status on every reconcile',
+  'start-leaves-trace': 'the Deployment controller writes its restart count into each Deployment',
+  'daemon-pods-doubled': 'a DaemonSet keeps two pods on a node',
   'surplus-kept': 'a ReplicaSet with too many pods deletes none',
-  'one-pod-short': 'a ReplicaSet makes one pod fewer than it needs',
-  'rewritten-at-start': 'a ReplicaSet controller that starts marks all its sets as seen',
-  'success-counted-twice': 'a Job counts each pod that succeeded twice',
-  'endpoints-unready': 'an EndpointSlice calls ready whatever its Service selects',
-  'orphans-kept': 'the garbage collector keeps what has lost its owners',
-  'namespace-not-emptied': 'a namespace is finalized with everything still in it',
+  'one-pod-short': 'a ReplicaSet creates one pod too few',
+  'rewritten-at-start': 'the ReplicaSet controller writes to every ReplicaSet on startup',
+  'success-counted-twice': 'a Job counts each successful pod twice',
+  'endpoints-unready': 'an EndpointSlice marks every selected pod as ready',
+  'orphans-kept': 'the garbage collector keeps objects whose owners were deleted',
+  'namespace-not-emptied': 'a namespace is finalized before its objects are deleted',
 } as const
 
 export type ControllerMutant = keyof typeof controllerMutants

@@ -20,7 +20,7 @@ export function loadScenario(file: string): Promise<Scenario> {
 }
 
 async function load(file: string, path: string): Promise<Scenario> {
-  if (!existsSync(path)) throw new CodedError('FileUnusable', `Cannot load the scenario "${file}": there is no such file`)
+  if (!existsSync(path)) throw new CodedError('FileUnusable', `Cannot load the scenario "${file}": file not found`)
   if (/\.[cm]?tsx?$/.test(path) && !(process.features as { readonly typescript?: string | false }).typescript)
     throw new CodedError(
       'FileUnusable',
@@ -35,7 +35,7 @@ async function load(file: string, path: string): Promise<Scenario> {
   const exported = exports['scenario'] ?? exports['default'] ?? ('play' in exports ? { ...exports } : undefined)
   if (exported === undefined) {
     const names = Object.keys(exports).join(', ') || 'nothing'
-    throw new CodedError('InvalidScenario', `Cannot play ${file}: it must export \`scenario\`, or \`play\`; it exports ${names}`)
+    throw new CodedError('InvalidScenario', `Cannot run ${file}: it must export \`scenario\` or \`play\`, but exports ${names}`)
   }
   return ownScenario(exported, file)
 }

@@ -1,6 +1,6 @@
 /**
- * The simulator as a library, `troupe/sim`: a whole cluster on one thread, in virtual time, decided by a seed, with a controller of one's
- * own in it. Guide: docs/guides/simulate.md.
+ * `troupe/sim` runs a cluster and your own controllers deterministically, on one thread and in virtual time.
+ * See docs/guides/simulate.md.
  *
  * ```ts
  * const { failed } = await directed({ controllers: { copier: { watches: configMaps, reconcile } }, play })
@@ -51,27 +51,27 @@ export type { OwnScenario } from '../sim/own-scenario.js'
 export type { RunResult } from '../sim/run.js'
 export type { Stagehand } from '../sim/stagehand.js'
 
-/** A scenario of one's own, the name of one there is, or a module that exports one: only of a module are many runs played over all cores. */
+/** A scenario object, the name of a built-in scenario, or the URL of a scenario module. Only a module runs on all cores. */
 export type AnyScenario = OwnScenario | string | URL
 
 export interface SimOptions {
-  /** Decides the run; default '1'. */
+  /** Seeds the run's timing and faults. Default '1'. */
   readonly seed?: string
-  /** As `troupe sim --strategy`; default 'random'. */
+  /** The scheduling strategy, as in `troupe sim --strategy`. Default 'random'. */
   readonly strategy?: string
-  /** Who comes first, as a failed run was told. */
+  /** Replays the scheduling decisions reported by a failed run. */
   readonly schedule?: string
-  /** Faults, in place of those that the seed draws: what a plan's YAML file holds, as an object. */
+  /** A chaos plan, as an object, to use instead of randomly generated faults. */
   readonly plan?: unknown
-  /** Of directed runs: whom the faults are about, names or roles. Default the scenario's own controllers. */
+  /** Names or roles of the actors that directed faults target. Default: the scenario's controllers. */
   readonly targets?: readonly string[]
-  /** Bugs on purpose, by name. */
+  /** Names of planted bugs to enable. See docs/internals/mutants.md. */
   readonly mutants?: readonly string[]
   readonly coverage?: boolean
 }
 
 export interface SimRun extends RunResult {
-  /** What simulate() takes to play it again. */
+  /** Pass these options to simulate() to reproduce the run. */
   readonly replay: SimOptions
 }
 
@@ -81,12 +81,15 @@ export interface SimRuns {
 }
 
 export interface ManyOptions extends Omit<SimOptions, 'schedule'> {
-  /** Ends at the first failure. */
+  /** Stops at the first failed run. */
   readonly untilFail?: boolean
   readonly onRun?: (run: SimRun) => void
 }
 
-/** Plays one run on this thread. Rejects with 'InvalidOption', 'InvalidPlan', 'InvalidScenario' or 'FileUnusable' for what cannot be played. */
+/**
+ * Runs a scenario once on this thread. A failed run resolves with `ok: false`. Invalid input rejects with code 'InvalidOption',
+ * 'InvalidPlan', 'InvalidScenario' or 'FileUnusable'.
+ */
 export async function simulate(
   scenario: AnyScenario,
   options: SimOptions & { readonly onLog?: (record: LogRecord) => void } = {},
@@ -96,7 +99,7 @@ export async function simulate(
   return { ...(await here(specOf(replay, found.file), found.scenario, onLog)), replay }
 }
 
-/** Plays so many seeds, from `seed` on. */
+/** Runs a scenario with `seeds` consecutive seeds, starting at `seed`. */
 export async function sweep(scenario: AnyScenario, { seeds, ...options }: ManyOptions & { readonly seeds: number }): Promise<SimRuns> {
   const { seed = '1' } = options
   const first = Number(seed)
@@ -109,9 +112,9 @@ export async function sweep(scenario: AnyScenario, { seeds, ...options }: ManyOp
 }
 
 /**
- * Plays the run once for each point where faults may be: crashes around each write, stale views, unobserved changes; at most `points` of them, one
- * of each kind first. Rejects as simulate() does, and with 'ReferenceFailed' when the run fails without faults and 'NotDeterministic' when the
- * seed does not decide it.
+ * Runs a scenario once per fault injection point: crashes around each write, stale caches and missed events. `points` limits the
+ * number of runs; one point of each kind runs first. Rejects like simulate(), and also with 'ReferenceFailed' if the scenario fails
+ * without faults, or 'NotDeterministic' if two runs with the same seed differ.
  */
 export async function directed(
   scenario: AnyScenario,
@@ -127,7 +130,10 @@ export async function directed(
   )
 }
 
-/** Plays all orders of a small scenario, on this thread. */
+/**
+ * Runs every interleaving of a small scenario on this thread, varying the first `depth` scheduling decisions (default 12) for at
+ * most `ordersMax` runs (default 1000).
+ */
 export async function exhaustive(
   scenario: AnyScenario,
   { seed = '1', ...bounds }: { readonly seed?: string; readonly depth?: number; readonly ordersMax?: number } = {},

@@ -193,10 +193,10 @@ export function checkRaft(state: RaftState): void {
   assert(role !== 'leader' || leader === id, 'a leader knows itself as leader')
   assert(!(role === 'candidate' || role === 'preCandidate') || leader === noNode, 'a candidate knows no leader')
   assert(!(role === 'candidate' || role === 'leader') || vote === id, `a ${role} voted for itself`)
-  assert(role === 'leader' || state.transferee === noNode, 'only a leader gives the lead away')
+  assert(role === 'leader' || state.transferee === noNode, 'only a leader transfers leadership')
   assert(log.lastId.term <= state.term, `the last entry's term ${log.lastId.term} is not above the term ${state.term}`)
   assert([...state.progress.keys()].join() === memberIds(state.members).join(), 'there is progress for exactly the members')
-  assert(isJoint(state.members) || state.members.learnersNext.length === 0, 'only a joint configuration has learners to be')
+  assert(isJoint(state.members) || state.members.learnersNext.length === 0, 'only a joint configuration has pending learners')
   state.reads.check(role === 'leader')
   if (role !== 'leader') return
   for (const progress of state.progress.values()) checkProgress(progress, log.lastIndex)

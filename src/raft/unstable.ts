@@ -116,7 +116,7 @@ export class Unstable {
     )
     assert(
       this.#offset <= this.#offsetInProgress && this.#offsetInProgress <= this.#offset + this.#entries.length,
-      'what is in progress is here',
+      'entries being written are in the unstable log',
     )
     assert(!this.snapshot || this.snapshot.index < this.#offset, 'the entries follow the snapshot')
   }

@@ -87,7 +87,7 @@ export function createScenery(timeline: Timeline): Scenery {
     raft,
     cast(spec) {
       const casting = castings[spec.entry]
-      if (!casting) throw new CodedError('InvalidChildSpec', `Cannot start "${spec.entry}": there is no such entry`)
+      if (!casting) throw new CodedError('InvalidChildSpec', `Cannot start "${spec.entry}": unknown entry point`)
       return casting(spec) as Casting
     },
   }

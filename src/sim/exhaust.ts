@@ -24,17 +24,17 @@ export interface ExhaustOptions {
 export interface OrderRun {
   readonly number: number
   readonly result: SimulationResult
-  /** The order, as `--schedule` takes it. */
+  /** The interleaving, in the format of `--schedule`. */
   readonly schedule: string
 }
 
 export interface Exhausted {
   readonly orders: number
-  /** Whether there is no other order of the first `depth` decisions. */
+  /** Whether every interleaving of the first `depth` decisions was run. */
   readonly complete: boolean
-  /** Whether runs had more decisions than that. */
+  /** Whether any run had more than `depth` decisions. */
   readonly cutShort: boolean
-  /** The first that failed; it ends the exploration. */
+  /** The first failed run. Exploration stops there. */
   readonly failed: OrderRun | undefined
 }
 
@@ -51,7 +51,7 @@ export async function exhaust(options: ExhaustOptions, around: Surroundings): Pr
   if (!scenario.exhaustible)
     throw new CodedError(
       'InvalidOption',
-      `Cannot try all orders of "${scenario.name}": it is too large; a small one is "election" or "race"`,
+      `Scenario "${scenario.name}" is too large for exhaustive exploration; use "election", "race" or a scenario file`,
       {
         details: { option: 'strategy' },
       },

@@ -122,7 +122,7 @@ export function createSimHost(options: SimHostOptions): SimHost {
     ...oversight,
     living: () => [...actors.values()].sort((a, b) => (a.address.name < b.address.name ? -1 : 1)),
     close() {
-      for (const actor of [...actors.values()]) actor.kill('killed', 'the world is over')
+      for (const actor of [...actors.values()]) actor.kill('killed', 'the simulation ended')
     },
   }
 }
@@ -293,7 +293,7 @@ class SimActor implements Incarnation {
   #hurt(fault: { readonly id?: string; readonly type: 'hang' | 'out-of-memory'; readonly forMs?: number }): void {
     const { timeline } = this.#stage
     if (fault.type === 'out-of-memory')
-      return void timeline.after(1, `${this.address.name} is full`, () => this.kill('out-of-memory', 'the heap limit is reached'))
+      return void timeline.after(1, `${this.address.name} is full`, () => this.kill('out-of-memory', 'reached the heap limit'))
     const ms = fault.forMs ?? Number.POSITIVE_INFINITY
     const id = `standing still/${this.address.name}`
     this.#actor?.fault({ id, layer: 'actor', type: 'pause' })

@@ -53,7 +53,7 @@ const byName = new Map(mutants.map((mutant) => [mutant.name, mutant]))
 export function mutantOf(name: string): Mutant {
   const found = byName.get(name)
   if (!found)
-    throw new CodedError('InvalidOption', `Cannot play with the bug "${name}": there are ${[...byName.keys()].join(', ')}`, {
+    throw new CodedError('InvalidOption', `Unknown mutant "${name}"; available mutants: ${[...byName.keys()].join(', ')}`, {
       details: { option: 'mutant' },
     })
   return found

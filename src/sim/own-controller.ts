@@ -14,16 +14,16 @@ import { createWorkQueue } from '../client/workqueue.js'
 import type { Context } from '../kernel/context.js'
 import type { OwnActor } from './own-actor.js'
 
-/** The object that is to be looked at; it may be gone. */
+/** Identifies the object to reconcile, which may have been deleted. */
 export interface ReconcileRequest {
-  /** '' for what is in no namespace. */
+  /** Empty for cluster-scoped objects. */
   readonly namespace: string
   readonly name: string
 }
 
-/** The controller's caches: cheap, and possibly old. What it gives out may be changed, it is a copy. */
+/** Reads the controller's informer caches, which may be stale. Results are copies and can be modified. */
 export interface CachedReader {
-  /** undefined when the cache does not show it. Throws when the controller neither watches, owns nor reads the resource. */
+  /** Returns undefined if the object is not cached. Throws if the resource is not in `watches`, `owns` or `reads`. */
   get<T extends ApiObject>(resource: ResourceType<T>, name: string, namespace?: string): T | undefined
   list<T extends ApiObject>(
     resource: ResourceType<T>,
@@ -32,11 +32,14 @@ export interface CachedReader {
 }
 
 export interface ReconcileResult {
-  /** Look again after so many milliseconds of virtual time. */
+  /** Reconciles the object again after this many virtual milliseconds. */
   readonly requeueAfterMs?: number
 }
 
-/** Waits only for what the client does: time, chance and other I/O of Node's own would not be the seed's. What it throws is tried again, later each time. */
+/**
+ * A reconcile function. If it throws, it is retried with backoff. It must await only the client: real timers, I/O and randomness
+ * make the run non-deterministic.
+ */
 export type Reconcile = (
   client: Client,
   request: ReconcileRequest,
@@ -44,11 +47,11 @@ export type Reconcile = (
 ) => Promise<ReconcileResult | undefined> | Promise<void>
 
 export interface OwnController {
-  /** Each change of one of its objects is a request to look at it. */
+  /** The primary resource. A change to an object reconciles that object. */
   readonly watches: ResourceType
-  /** Each change of one of these is a request to look at the object that is named as its controller in ownerReferences. */
+  /** Owned resources. A change to an object reconciles its controlling owner, found through ownerReferences. */
   readonly owns?: readonly ResourceType[]
-  /** More that is cached. */
+  /** Other resources to cache. Their changes do not trigger a reconcile. */
   readonly reads?: readonly ResourceType[]
   readonly reconcile: Reconcile
 }
@@ -114,7 +117,7 @@ const idOf = ({ group, version, resource }: ResourceType): string => `${resource
 function createReader(name: string, informers: ReadonlyMap<string, Informer<ApiObject>>): CachedReader {
   const cacheOf = (resource: ResourceType) => {
     const informer = informers.get(idOf(resource))
-    if (!informer) throw new Error(`Cannot read ${resource.resource} from the cache: "${name}" neither watches, owns nor reads them`)
+    if (!informer) throw new Error(`Cannot read ${resource.resource} from the cache: add the resource to \`watches\`, \`owns\` or \`reads\` of controller "${name}"`)
     return informer.cache
   }
   return {

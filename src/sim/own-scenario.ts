@@ -11,27 +11,27 @@ import { playJudged } from './scenarios/judged.js'
 import type { Scenario } from './scenarios/scenario.js'
 import type { Stagehand } from './stagehand.js'
 
-/** What `troupe sim --scenario-file` and the functions of `troupe/sim` take. */
+/** A user-defined scenario, for `troupe sim --scenario-file` and the functions of `troupe/sim`. */
 export interface OwnScenario {
-  /** Default 'own'. */
+  /** The name used in results. Default 'own'. */
   readonly name?: string
-  /** 'api' (default): three store replicas and an API server; 'cluster': controllers, scheduler and nodes as well. */
+  /** 'api' (default) starts the store and an API server. 'cluster' adds the built-in controllers, the scheduler and nodes. */
   readonly cast?: 'api' | 'cluster'
-  /** Of a whole cluster; default 1. */
+  /** Number of nodes when `cast` is 'cluster'. Default 1. */
   readonly nodes?: number
-  /** Replicas of the store; default 3. */
+  /** Number of store replicas. Default 3. */
   readonly replicas?: number
-  /** By the names of their actors. */
+  /** Your controllers, keyed by actor name. */
   readonly controllers?: Readonly<Record<string, OwnController>>
-  /** What users ask of the cluster, while faults go on: each request may fail, and what was not answered may have been done. */
+  /** The workload. Any request can fail, and a request with no response may still have taken effect. */
   readonly play: (hand: Stagehand) => Promise<void>
-  /** What must hold at the end, as a function of all objects there are: texts that say what is wrong. */
+  /** Checks the final state. Receives every object and returns one message per problem. */
   readonly finally?: (objects: readonly KubeObject[]) => readonly string[]
-  /** What must hold all along. */
+  /** Extra invariants to check throughout the run. */
   readonly invariants?: readonly Invariant[]
-  /** What may differ from the end of a run without faults, beside what differs in any two runs: kinds, and paths into objects. */
+  /** Extra kinds and field paths to ignore when comparing the final state with the run without faults. */
   readonly mask?: { readonly kinds?: readonly string[]; readonly paths?: readonly string[] }
-  /** How long faults begin, in virtual milliseconds; `play` should be done by then. Default 5 s. */
+  /** Length of the fault injection period in virtual milliseconds. `play` should finish within it. Default 5000. */
   readonly faultsMs?: number
 }
 
@@ -71,35 +71,35 @@ export function ownScenario(value: unknown, where = 'the scenario'): Scenario {
 function atTheEnd(judge: (objects: readonly KubeObject[]) => readonly string[]): Invariant {
   return {
     name: 'Finally',
-    description: 'What the scenario says of the end holds.',
+    description: 'The scenario\'s `finally` check passes.',
     source: 'the scenario',
-    begin: () => ({ finish: (world) => judge(world.everything()).map((message) => ({ objects: ['the end'], message })) }),
+    begin: () => ({ finish: (world) => judge(world.everything()).map((message) => ({ objects: ['final state'], message })) }),
   }
 }
 
 function check(value: unknown, where: string): OwnScenario {
   const refuse = (why: string): never => {
-    throw new CodedError('InvalidScenario', `Cannot play ${where}: ${why}`)
+    throw new CodedError('InvalidScenario', `Cannot run ${where}: ${why}`)
   }
   if (typeof value !== 'object' || value === null) return refuse('it must be an object with a function `play`')
   const scenario = value as Record<string, unknown>
   const unknown = Object.keys(scenario).find((field) => !fields.has(field))
-  if (unknown !== undefined) refuse(`there is no field "${unknown}"; there are ${[...fields].join(', ')}`)
-  if (typeof scenario['play'] !== 'function') refuse('it must have a function `play(hand)`: what users ask of the cluster')
+  if (unknown !== undefined) refuse(`unknown field "${unknown}"; valid fields: ${[...fields].join(', ')}`)
+  if (typeof scenario['play'] !== 'function') refuse('it must have a function `play(hand)` that runs the workload')
   if (scenario['cast'] !== undefined && scenario['cast'] !== 'api' && scenario['cast'] !== 'cluster')
-    refuse(`cast is ${JSON.stringify(scenario['cast'])}, it must be "api" or "cluster"`)
+    refuse(`cast must be "api" or "cluster", got ${JSON.stringify(scenario['cast'])}`)
   for (const field of ['nodes', 'replicas', 'faultsMs'])
     if (scenario[field] !== undefined && !(Number.isInteger(scenario[field]) && Number(scenario[field]) >= 1))
-      refuse(`${field} is ${JSON.stringify(scenario[field])}, it must be a whole number from 1`)
+      refuse(`${field} must be a positive integer, got ${JSON.stringify(scenario[field])}`)
   if (scenario['finally'] !== undefined && typeof scenario['finally'] !== 'function') refuse('finally must be a function')
   for (const [name, controller] of Object.entries((scenario['controllers'] ?? {}) as Record<string, Partial<OwnController> | null>)) {
     const at = `controllers["${name}"]`
-    if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name) || name === 'cluster') refuse(`${at}: the name must be of a-z, 0-9 and -`)
+    if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name) || name === 'cluster') refuse(`${at}: the name must consist of a-z, 0-9 and inner hyphens, and cannot be "cluster"`)
     if (typeof controller !== 'object' || controller === null || typeof controller.reconcile !== 'function')
       return refuse(`${at} must have a function \`reconcile(client, request, cache)\``)
     const all = [controller.watches, ...(controller.owns ?? []), ...(controller.reads ?? [])]
     if (!all.every((one) => typeof one?.resource === 'string' && typeof one.version === 'string'))
-      refuse(`${at} must say what it watches: a resource as resourceType('v1', 'configmaps', 'ConfigMap') gives it`)
+      refuse(`${at} must set \`watches\`, and any \`owns\` or \`reads\`, to resource types such as resourceType('v1', 'configmaps', 'ConfigMap')`)
   }
   return value as OwnScenario
 }

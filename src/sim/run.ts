@@ -42,19 +42,19 @@ export interface RunSpec {
 
 export interface RunResult extends SimulationResult {
   readonly scenario: string
-  /** What the portfolio or the swarm took, where it was asked for. */
+  /** The strategy used. For 'portfolio' and 'swarm', the one they selected. */
   readonly strategy: string
-  /** What else the swarm drew, or what a directed run is about. */
+  /** Describes the swarm configuration or the directed fault. */
   readonly about?: string
-  /** Whether a step of the plan never acted, so that the run proves nothing. */
+  /** True if a step of the plan never took effect. */
   readonly inconclusive?: boolean
-  /** Operations of clients that were judged; absent where the scenario judges none. */
+  /** Number of client operations checked. Absent if the scenario checks none. */
   readonly judged?: number
-  /** The faults in one line; absent where the scenario has its own. */
+  /** A one-line summary of the faults. Absent if the scenario has fixed faults. */
   readonly faults?: string
-  /** What was carried out, to shrink it. */
+  /** The chaos plan that ran. */
   readonly plan?: Plan
-  /** Decisions that did not keep the order as it is due. */
+  /** The scheduling decisions that departed from time order, in the format of `--schedule`. */
   readonly deviations: string
   readonly coverage?: Coverage
 }
@@ -109,7 +109,7 @@ export function checkSpec({ seed, scenario, strategy = 'random', schedule, plan,
   if (found.takesNoPlan && plan && plan.steps.length > 0)
     throw new CodedError(
       'InvalidOption',
-      `Cannot play "${found.name}" with a plan: its faults are part of it; "storm", "store" and "tour" take one`,
+      `Scenario "${found.name}" has fixed faults and does not accept a plan; use "storm", "store" or "tour"`,
       {
         details: { option: 'plan' },
       },
@@ -130,7 +130,7 @@ export async function directedPoints(spec: RunSpec, around: Surroundings): Promi
   if (again.result.hash !== hash)
     throw new CodedError(
       'NotDeterministic',
-      `Cannot explore "${scenario.name}": played twice, it is two runs (${hash}, ${again.result.hash}); it waits for, or reads, something that is not the simulator's`,
+      `Scenario "${scenario.name}" is not deterministic: the same seed produced hashes ${hash} and ${again.result.hash}. Check for real timers, I/O, Date.now() or Math.random().`,
     )
   return byVariety(points)
 }
@@ -140,7 +140,7 @@ export function pointOf(strategy: string | undefined): number | undefined {
   const found = /^directed:(\d+)$/.exec(strategy ?? '')
   if (found) return Number(found[1])
   if (strategy === 'directed' || strategy === 'exhaustive')
-    throw new CodedError('InvalidOption', `Cannot play one run by "${strategy}": it is many`, { details: { option: 'strategy' } })
+    throw new CodedError('InvalidOption', `Strategy "${strategy}" produces several runs and cannot be used for a single run`, { details: { option: 'strategy' } })
   return undefined
 }
 

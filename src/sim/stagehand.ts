@@ -17,35 +17,35 @@ import { createSimStage, type SimStageOptions } from './chaos-stage.js'
 import type { SimHost } from './host.js'
 import type { RaftWindow } from './raft-window.js'
 
-/** A scenario's hold on the world. */
+/** The handle through which a scenario controls the simulated cluster. */
 export interface Stagehand {
   readonly context: Context
   readonly client: Client
   readonly supervisor: Supervisor
   /** The names of the store's replicas. */
   readonly replicas: readonly string[]
-  /** For faults and plans: see src/chaos. */
+  /** The target for chaos plans and individual faults. */
   readonly stage: Stage
-  /** What the host saw among the actors: who waits for whom. */
+  /** Diagnostics about the actors, such as pending calls and deadlocks. */
   readonly insight: HostInsight
-  /** One more actor, the scenario's own; it takes part until the world ends. */
+  /** Starts an extra actor that runs until the simulation ends. */
   join<P extends Protocol>(name: string, behaviour: Behaviour<P, undefined, undefined>): Promise<void>
-  /** Whether somebody records the run. */
+  /** Whether the run is being traced. */
   readonly traced: boolean
   /**
-   * Tells the trace that a promise was seen broken: now, by this actor; or in hindsight, at its timeMs, which stands beside all
-   * actors. What is seen in hindsight is told in the order in which it came about.
+   * Records a violation in the trace, at `actor`. A violation whose `timeMs` is in the past goes in the separate `judge` column;
+   * report those in chronological order.
    */
   violated(violation: Violation, actor?: string): void
-  /** Into the store's replicas. */
+  /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftWindow, 'onView' | 'change'>
-  /** Crashes replicas as the power goes: what their disks had not synced is lost, or a part of it. */
+  /** Simulates a power failure: the replicas crash and lose some or all of their unsynced data. */
   powerCut(names: readonly string[]): void
   /** Crashes an actor. Throws 'NoSuchActor'. */
   kill(name: string): void
-  /** The replica that leads now; waits until there is one. */
+  /** Waits for the store to have a leader and returns its name. */
   leader(): Promise<string>
-  /** Waits until `check` holds; its errors count as "not yet". */
+  /** Polls until `check` returns true, retrying if it throws. After 120 virtual seconds it rejects, quoting `what`. */
   until(what: string, check: () => Promise<boolean>): Promise<void>
 }
 
@@ -80,7 +80,7 @@ export async function createStagehand(
       return {}
     },
   })
-  const context = defined(joined, 'the scenario has joined the cast')
+  const context = defined(joined, 'the scenario actor has started')
   const until = async (what: string, check: () => Promise<boolean>): Promise<void> => {
     let last = ''
     const deadline = context.clock.monotonic() + patienceMs
@@ -91,7 +91,7 @@ export async function createStagehand(
         last = messageOf(error)
       }
       if (context.clock.monotonic() > deadline)
-        throw new CodedError('StartFailed', `${what}: not within ${patienceMs / 1000} s${last ? `: ${last}` : ''}`)
+        throw new CodedError('StartFailed', `Timed out after ${patienceMs / 1000} s waiting until ${what}${last ? `: ${last}` : ''}`)
       await sleep(context.clock, pollMs)
     }
   }
@@ -115,20 +115,20 @@ export async function createStagehand(
     raft: scenery.raft,
     powerCut(names) {
       for (const name of names) {
-        mark('fault', name, 'cut off from power')
-        supervisor.incarnation(name)?.kill('killed', 'cut off from power')
+        mark('fault', name, 'power failure')
+        supervisor.incarnation(name)?.kill('killed', 'power failure')
         scenery.disk(name).crash()
       }
     },
     kill(name) {
       const incarnation = supervisor.incarnation(name)
-      if (!incarnation) throw new CodedError('NoSuchActor', `Cannot kill "${name}": no actor of this name`)
+      if (!incarnation) throw new CodedError('NoSuchActor', `Cannot kill "${name}": no such actor`)
       mark('fault', name, 'killed by the scenario')
       incarnation.kill('killed', 'killed by the scenario')
     },
     async leader() {
       let leader = ''
-      await until('a leader', async () => {
+      await until('a leader is elected', async () => {
         for (const name of replicas) {
           const status = await context
             .actor<StoreProtocol>(name)

@@ -40,6 +40,6 @@ export function swarmOf(seed: string): Swarm {
     const { seed: planSeed, durationMs = 20_000 } = options
     return parsePlan({ name: `calm-${planSeed}`, stage: 'sim', seed: planSeed, duration: durationMs, steps: [] })
   }
-  const told = `${strategy}, ${nodes} nodes, ${on.size} of ${safeKinds.length} kinds of faults, at most ${stepsMax}`
+  const told = `${strategy}, ${nodes} nodes, ${on.size} of ${safeKinds.length} fault types, at most ${stepsMax} steps`
   return { strategy, nodes, wire, draw, told }
 }

@@ -70,9 +70,9 @@ export interface DrivenWorld {
 export interface SimulationResult {
   readonly seed: string
   readonly ok: boolean
-  /** Why not, when it is not ok. */
+  /** The reason for the failure. Empty if the run passed. */
   readonly message: string
-  /** Over everything that happened: the same seed gives the same one. */
+  /** A hash of every event. Within one version of Troupe, the same seed gives the same hash. */
   readonly hash: string
   readonly events: number
   readonly virtualMs: number

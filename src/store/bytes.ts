@@ -152,7 +152,7 @@ export class ByteReader {
   #take(length: number): number {
     const start = this.#at
     if (start + length > this.#bytes.length)
-      throw new CodedError('DataCorrupt', `Cannot read ${length} bytes at ${start}: there are ${this.#bytes.length}`)
+      throw new CodedError('DataCorrupt', `Cannot read ${length} bytes at offset ${start}: the buffer has ${this.#bytes.length} bytes`)
     this.#at += length
     return start
   }

@@ -67,7 +67,7 @@ export function encodeBatchId(out: ByteWriter, { replica, life, number }: BatchI
 export function decodeBatchId(reader: ByteReader): BatchId {
   const version = reader.byte()
   if (version !== formatVersion)
-    throw new CodedError('DataCorrupt', `Cannot read a log entry: its format ${version} is not ${formatVersion}`)
+    throw new CodedError('DataCorrupt', `Cannot read a log entry: format version is ${version}, expected ${formatVersion}`)
   return { replica: reader.uint(), life: reader.uint(), number: reader.uint() }
 }
 
@@ -128,11 +128,11 @@ export function decodeCommand(reader: ByteReader): Command {
     case commandType.guarded: {
       const authRevision = reader.uint()
       const command = decodeCommand(reader)
-      if (command.type === 'guarded') throw unknown('a guard of a guard')
+      if (command.type === 'guarded') throw unknown('a nested guard')
       return { type: 'guarded', authRevision, command }
     }
     default:
-      throw unknown(`a command of type ${type}`)
+      throw unknown(`unknown command type ${type}`)
   }
 }
 
@@ -164,7 +164,7 @@ function decodeCompare(reader: ByteReader): RangeCompare {
   const both = all & ~compareEnd
   const target = targets[both >> 2]
   const is = relations[both & 3]
-  if (!target || !is) throw unknown(`a comparison of type ${all}`)
+  if (!target || !is) throw unknown(`unknown comparison type ${all}`)
   const key = reader.text()
   const end = (all & compareEnd) !== 0 ? reader.text() : undefined
   return { key, end, target, is, value: target === 'value' ? reader.blob() : reader.uint() }
@@ -233,7 +233,7 @@ function decodeOperation(reader: ByteReader): NestedOperation {
     }
   const end = (flags & flag.end) !== 0 ? reader.text() : undefined
   if (type === operationType.delete) return { type: 'delete', key, end, previous: (flags & flag.previous) !== 0 }
-  if (type !== operationType.range) throw unknown(`an operation of type ${type}`)
+  if (type !== operationType.range) throw unknown(`unknown operation type ${type}`)
   const [revision, limit] = [reader.uint(), reader.uint()]
   const isPicky = (flags & flag.picky) !== 0
   return {

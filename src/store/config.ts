@@ -106,7 +106,7 @@ export function replicaSettings(config: StoreReplicaConfig): ReplicaSettings {
     settings.peers.some((peer) => peer.id === settings.id),
     'a replica is among its peers',
   )
-  assert(new Set(settings.peers.map((peer) => peer.id)).size === settings.peers.length, 'ids are given once')
+  assert(new Set(settings.peers.map((peer) => peer.id)).size === settings.peers.length, 'replica ids are unique')
   // etcd refuses less: an election must outlast a few lost heartbeats.
   assert(electionTicks >= 5, 'an election takes at least 5 ticks')
   return settings

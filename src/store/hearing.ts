@@ -62,7 +62,7 @@ export function createHearing({ name, clock }: { readonly name: string; readonly
     if (await Promise.race([settled, sleep(clock, patienceMs).then(() => false)])) return
     await sleep(clock, readMs)
     if (heardAt !== before) return
-    const silent = new CodedError('DeadlineExceeded', `Cannot tell what "${name}" did: it is silent`)
+    const silent = new CodedError('DeadlineExceeded', `The request's outcome is unknown: "${name}" is not responding`)
     for (const giveUp of [...waiting]) giveUp(silent)
     waiting.clear()
   }

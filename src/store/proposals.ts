@@ -157,14 +157,14 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
       }
     },
     passedOver() {
-      for (const batch of [...offered.values()]) fail(batch, unknownOutcome('a snapshot took the place of the log'))
+      for (const batch of [...offered.values()]) fail(batch, unknownOutcome('a snapshot replaced the log'))
     },
     expire(repeat) {
       const now = monotonic()
       for (const batch of [...waiting.values()])
         if (now - batch.since >= noLeaderMs) fail(batch, new CodedError('NoLeader', 'Cannot write: no leader is known'))
       for (const batch of [...offered.values()])
-        if (now - batch.since >= unknownMs) fail(batch, unknownOutcome(`nothing was heard of it within ${unknownMs} ms`))
+        if (now - batch.since >= unknownMs) fail(batch, unknownOutcome(`no result within ${unknownMs} ms`))
         else if (batch.term !== undefined && now - batch.sentAt >= lostMs) {
           batch.sentAt = now
           repeat({ number: batch.number, data: encode(batch) }, batch.term)
@@ -174,5 +174,5 @@ export function createProposals({ replica, life, monotonic, noLeaderMs, lostMs, 
 }
 
 function unknownOutcome(why: string): CodedError {
-  return new CodedError('LeaderChanged', `Cannot tell whether the write was made: ${why}`)
+  return new CodedError('LeaderChanged', `The write's outcome is unknown: ${why}`)
 }

@@ -310,7 +310,7 @@ export class Replica {
     this.keyspace.trim()
     this.lessor.tick()
     if (this.#leadership.leaderlessMs() >= this.#settings.noLeaderMs)
-      this.watches.closeAll(new CodedError('NoLeader', 'Cannot go on with the watch: no leader is known'))
+      this.watches.closeAll(new CodedError('NoLeader', 'Cannot continue the watch: no leader is known'))
     this.#touch()
   }
 

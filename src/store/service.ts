@@ -166,12 +166,12 @@ export function createStoreService(
     },
     async compact(revision) {
       if (!Number.isSafeInteger(revision) || revision < 1)
-        throw new CodedError('InvalidRequest', `revision must be an integer from 1: "${revision}"`)
+        throw new CodedError('InvalidRequest', `revision must be a positive integer: "${revision}"`)
       return (await submit('compact', { type: 'compact', revision })).revision
     },
     async leaseGrant({ id: wanted, ttl }) {
       if (!Number.isSafeInteger(wanted) || wanted < 0 || !Number.isSafeInteger(ttl))
-        throw new CodedError('InvalidRequest', 'a lease has an id from 0 and seconds')
+        throw new CodedError('InvalidRequest', 'a lease needs a non-negative id and a TTL in seconds')
       if (ttl > leaseTtlMax) throw new CodedError('InvalidRequest', 'etcdserver: too large lease TTL')
       await keepQuota(64)
       const grant = {
@@ -281,7 +281,7 @@ function createLeading(context: Context, replica: Replica, noLeaderMs: number): 
         await replica.readBarrier()
         if (replica.lessor.isPrimary) return here()
       }
-      if (local) throw new CodedError('NotLeader', 'Cannot answer for the leader: this replica does not lead')
+      if (local) throw new CodedError('NotLeader', 'Cannot serve the request: this replica is not the leader')
       const { leader } = replica
       const ref = leader === noNode ? undefined : replica.peer(leader)
       try {
@@ -290,7 +290,7 @@ function createLeading(context: Context, replica: Replica, noLeaderMs: number): 
         const code = codeOf(error)
         if (code !== 'NotLeader' && code !== 'ActorNotRunning' && code !== 'NoLeader' && !isOutcomeUnknown(code)) throw error
       }
-      if (context.clock.monotonic() >= end) throw new CodedError('NoLeader', 'Cannot ask the leader: no leader is known')
+      if (context.clock.monotonic() >= end) throw new CodedError('NoLeader', 'Cannot forward the request: no leader is known')
       await sleep(context.clock, 25)
     }
   }

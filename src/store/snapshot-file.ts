@@ -103,7 +103,7 @@ export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | '
     begun = true
     told = decodeMarker(payload)
     const { index, term } = told
-    if (wanted && (index !== wanted.index || term !== wanted.term)) throw corrupt(wanted, `it is of index ${index} and term ${term}`)
+    if (wanted && (index !== wanted.index || term !== wanted.term)) throw corrupt(wanted, `the file has index ${index} and term ${term}`)
     marker = told
   }
 
@@ -126,7 +126,7 @@ export function createSnapshotReceiver(wanted?: Pick<SnapshotMarker, 'index' | '
       }
     },
     finish() {
-      if (rest.length > 0) throw corrupt(marker, 'it ends inside a frame')
+      if (rest.length > 0) throw corrupt(marker, 'the file is truncated')
       return new StoreState(loader.finish(), loader.beside as StateExtras | undefined)
     },
   }
@@ -142,7 +142,7 @@ function encodeMarker({ index, term, members }: SnapshotMarker): Uint8Array {
 
 function decodeMarker(payload: Uint8Array): SnapshotMarker {
   const reader = new ByteReader(payload)
-  if (reader.text() !== magic) throw new CodedError('DataCorrupt', 'Cannot read a snapshot: it is something else')
+  if (reader.text() !== magic) throw new CodedError('DataCorrupt', 'Cannot read a snapshot: not a Troupe snapshot file')
   const version = reader.uint()
   if (version > formatVersion) throw unsupported('a snapshot', version, formatVersion)
   return { index: reader.uint(), term: reader.uint(), members: decodeMembers(reader) }

@@ -15,7 +15,7 @@ export async function transferLeadership(
   { id, to, timeoutMs }: { readonly id: number; readonly to: number | undefined; readonly timeoutMs: number },
 ): Promise<void> {
   const { leader, progress, members } = replica.raftStatus()
-  if (leader === noNode) throw new CodedError('NoLeader', 'Cannot transfer the lead: no leader is known')
+  if (leader === noNode) throw new CodedError('NoLeader', 'Cannot transfer leadership: no leader is known')
   if (leader !== id) {
     await defined(replica.peer(leader), 'the leader is a replica').call('transferLeadership', to === undefined ? {} : { to })
     return
@@ -28,12 +28,12 @@ export async function transferLeadership(
   if (target === undefined || !members.voters.includes(target))
     throw new CodedError(
       'InvalidRequest',
-      `Cannot transfer the lead: ${target === undefined ? 'there is no other voter' : `"${target}" is no voter`}`,
+      `Cannot transfer leadership: ${target === undefined ? 'there is no other voter' : `"${target}" is not a voter`}`,
     )
   await new Promise<void>((resolve, reject) => {
     const timer = clock.after(timeoutMs, () => {
       listening.cancel()
-      reject(new CodedError('NoLeader', `Cannot tell whether "${target}" leads: it did not take over in time`))
+      reject(new CodedError('NoLeader', `The leadership transfer to "${target}" timed out; its outcome is unknown`))
     })
     const listening = replica.onChange(() => {
       if (replica.leader === id || replica.leader === noNode) return

@@ -92,7 +92,7 @@ export function decodeSegmentHeader(name: string, bytes: Uint8Array): SegmentHea
   if (magic.some((byte, i) => head[i] !== byte) || reader.fixed32() !== crc32c(head.subarray(0, 20)))
     throw corrupt(name, 0, 'the header is damaged')
   if (version < 1 || version > walFormatVersion) throw unsupported(`"${name}"`, version, walFormatVersion)
-  if (segmentName(header.sequence) !== name) throw corrupt(name, 0, `it is segment ${header.sequence}`)
+  if (segmentName(header.sequence) !== name) throw corrupt(name, 0, `unexpected segment number ${header.sequence}`)
   return header
 }
 
@@ -245,7 +245,7 @@ function decodeRecord(reader: ByteReader, slabs: Slabs): WalRecord {
         members: decodeMembers(reader),
       }
     default:
-      throw new CodedError('DataCorrupt', `Cannot read the log: it has a record of type ${type}`)
+      throw new CodedError('DataCorrupt', `Cannot read the log: unknown record type ${type}`)
   }
 }
 

@@ -84,7 +84,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<{ wal: W
   const replay = createReplay({ member: member ?? replica, cluster })
   const { segments, chain } = await readSegments(disk, replica, replay, 'mend')
   const state = replay.finish()
-  if (state.starts === 1 && member === undefined) throw new CodedError('LogMissing', 'Cannot open the log: there is none')
+  if (state.starts === 1 && member === undefined) throw new CodedError('LogMissing', 'Cannot open the log: no log files found')
   if (cluster !== '' && state.identity.cluster !== cluster)
     throw new CodedError('DataForeign', `Cannot use the log: it belongs to the cluster "${state.identity.cluster}", not to "${cluster}"`)
   const last = segments.at(-1)
@@ -207,7 +207,7 @@ async function readSegments(
   for (const [i, sequence] of sequences.entries()) {
     const name = segmentName(sequence)
     const isLast = i === sequences.length - 1
-    if (i > 0 && sequence !== (sequences[i - 1] as number) + 1) throw damaged(name, 'the segment before it is missing')
+    if (i > 0 && sequence !== (sequences[i - 1] as number) + 1) throw damaged(name, 'the previous segment is missing')
     const bytes = await disk.read(name)
     const header = decodeSegmentHeader(name, bytes)
     if (header === 'torn') {
@@ -217,7 +217,7 @@ async function readSegments(
     }
     if (replica !== undefined && header.replica !== replica)
       throw new CodedError('DataForeign', `Cannot use "${name}": it belongs to replica ${header.replica}, not ${replica}`)
-    if (chain !== undefined && header.chain !== chain) throw damaged(name, 'it does not follow the segment before it')
+    if (chain !== undefined && header.chain !== chain) throw damaged(name, 'it does not continue the previous segment')
     const segment: Segment = { sequence, lastIndex: 0, size: bytes.length }
     const end = readBatches({ name, bytes, chain: header.chain, isLast, slabs }, (record) => {
       if (record.type === 'entry') segment.lastIndex = Math.max(segment.lastIndex, record.entry.index)
@@ -250,7 +250,7 @@ function readBatches(
       offset = read.end
       continue
     }
-    if (read.type === 'torn' && !isLast) throw damaged(name, `it ends inside a batch at byte ${offset}`)
+    if (read.type === 'torn' && !isLast) throw damaged(name, `a batch is truncated at byte ${offset}`)
     return { offset, chain: crc }
   }
 }

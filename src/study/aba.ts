@@ -23,12 +23,12 @@ const decode = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes
 
 export const aba: Lesson = {
   name: 'aba',
-  title: 'A, B and A again',
-  bug: { name: 'compares-the-value', about: 'a change is made on condition that the value is what it was, not that nothing was written' },
-  question: 'The compare and the write are one transaction, and the compare holds. What has gone wrong before either of them?',
+  title: 'The ABA problem',
+  bug: { name: 'compares-the-value', about: 'the compare-and-swap checks the value, so it misses a change that was later reverted' },
+  question: 'The comparison and the write are atomic, and the comparison succeeds. Why is the result wrong?',
   hints: ['run-to txn', 'run-to call push', 'run-to violation', 'back 1', 'list'],
   repair:
-    'Compare what never comes back: the revision of the last write (modRevision), which the store counts up for every write. Kubernetes does so with resourceVersion.',
+    'Compare modRevision, the revision of the key\'s last write. It increases with every write and never repeats. Kubernetes exposes it as resourceVersion.',
   cast: 'store',
   seed: '1',
   diagram: { actors: ['cluster', 'ann', 'ben', 'store-1'], types: ['call', 'result'], methods: ['look', 'pop', 'push', 'txn'] },
@@ -54,7 +54,7 @@ export const aba: Lesson = {
         {
           invariant: 'StackIsWhole',
           objects: ['key top'],
-          message: `a was taken off the stack a, c, and its top is "${top}", which is gone`,
+          message: `after popping a from [a, c], the top is the deleted item "${top}"`,
         },
         'ann',
       )

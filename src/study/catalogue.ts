@@ -29,7 +29,7 @@ export function lessonOf(name: string): Lesson {
   if (!found)
     throw new CodedError(
       'InvalidOption',
-      `Cannot find the lesson "${name}": there are ${lessons.map((lesson) => lesson.name).join(', ')}`,
+      `Unknown lesson "${name}"; available lessons: ${lessons.map((lesson) => lesson.name).join(', ')}`,
       {
         details: { option: 'lesson' },
       },

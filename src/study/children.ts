@@ -34,7 +34,7 @@ export async function watchChildren(
         {
           invariant: 'AtMostOneChild',
           objects: [...alive].map((child) => `ConfigMap ${namespace}/${child}`),
-          message: `there are ${alive.size} children of one parent that wants one`,
+          message: `the parent has ${alive.size} children, expected 1`,
           ...(resourceVersion ? { resourceVersion } : {}),
         },
         managedFields?.[0]?.manager ?? by,

@@ -16,11 +16,11 @@ const labels = { owner: 'parent' }
 export const dualReconcile: Lesson = {
   name: 'dual-reconcile',
   title: 'Two controllers, one object',
-  bug: { name: 'server-names-the-child', about: 'the child gets a new name at every attempt, so that a second child is no conflict' },
-  question: 'There is no lock, and no leader is elected, in the repaired run either. Who decides, then, which of the two makes the child?',
+  bug: { name: 'server-names-the-child', about: 'each attempt generates a new child name, so a duplicate causes no conflict' },
+  question: 'The fixed version has no lock and no leader election. What decides which controller creates the child?',
   hints: ['run-to ADDED', 'list', 'run-to POST', 'run-to violation'],
   repair:
-    "Derive the child's name from the parent: the second create is answered 409 AlreadyExists, which is as good as done. Electing a leader makes the race rare, not impossible: see the lesson lease-and-pause.",
+    'Derive the child\'s name from the parent\'s, and treat 409 AlreadyExists as success. Leader election only makes the race rarer: see the lesson lease-and-pause.',
   cast: 'api',
   seed: '1',
   diagram: { actors: ['first', 'second', 'apiserver'], types: ['call', 'result', 'failure'], methods: ['request'] },
@@ -34,7 +34,7 @@ export const dualReconcile: Lesson = {
     await children.close()
     const { items } = await hand.client.list(configMaps, { namespace, labelSelector: 'owner=parent' })
     if (items.length === 0)
-      judge.broken({ invariant: 'ChildIsMade', objects: ['ConfigMap default/parent'], message: 'nobody made its child' }, 'first')
+      judge.broken({ invariant: 'ChildIsMade', objects: ['ConfigMap default/parent'], message: 'no child was created' }, 'first')
     mustHold(judge.violations)
   },
 }

@@ -14,13 +14,13 @@ const ids = [1, 2, 3, 4, 5]
 
 export const figure8: Lesson = {
   name: 'figure-8',
-  title: "Figure 8 of Raft's paper",
-  bug: { name: 'commit-old-term-by-counting', about: 'a leader takes an entry of an earlier term for committed once a majority has it' },
+  title: 'Figure 8 of the Raft paper',
+  bug: { name: 'commit-old-term-by-counting', about: 'a leader commits an entry from an earlier term as soon as a majority has it' },
   question:
-    'In (c) three of five have the entry of term 2 on their disks. Who can still become leader without having it, and why do they vote for it?',
+    'In (c), three of five members have stored the term 2 entry. Which member can still be elected without it, and why?',
   hints: ['run-to call deliver message append to 3', 'state s1', 'state s3', 'run-to violation', 'state s5'],
   repair:
-    'A leader counts copies of entries of its own term only. Those before them are committed with them: whoever lacks an entry of the newest term gets no majority any more (section 5.4.2).',
+    'A leader counts replicas only for entries from its own term. Earlier entries are committed along with those, because a candidate that lacks them can no longer win (section 5.4.2).',
   cast: 'none',
   seed: '1',
   diagram: { actors: ids.map(nameOf), types: ['call'], methods: ['raft'], without: /Response/ },

@@ -30,15 +30,15 @@ const pollMs = 100
 
 export const leaseAndPause: Lesson = {
   name: 'lease-and-pause',
-  title: 'The lease and the pause',
+  title: 'Leases and process pauses',
   bug: {
     name: 'writes-without-token',
-    about: 'a worker that took the lease once writes without proving that it is still the last who did',
+    about: 'a worker writes without a fencing token, even though its lease may have expired',
   },
-  question: 'The worker could look at its lease once more right before it writes. Why does that not help?',
+  question: 'Why is it not enough for the worker to check its lease again just before writing?',
   hints: ['run-to fault', 'run-to over: pause', 'list', 'run-to violation'],
   repair:
-    'Whatever the lease protects must itself refuse the late: each holder gets a number that only grows (here the count of transitions of the Lease), the ledger keeps the highest it has seen, and a write with a lower one is refused. The compare is part of the write: it goes with the resourceVersion that was read.',
+    'Use a fencing token: each holder gets an increasing number (here leaseTransitions), the ledger stores the highest one, and writes with a lower one are rejected. Sending the resourceVersion makes the check and the write atomic.',
   cast: 'api',
   seed: '1',
   diagram: {
@@ -65,7 +65,7 @@ export const leaseAndPause: Lesson = {
         {
           invariant: 'OneHolderWrites',
           objects: ['ConfigMap default/ledger'],
-          message: `${last.data?.['by']} wrote with token ${last.data?.['token']} after ${after.data?.['by']} had with token ${after.data?.['token']}`,
+          message: `${last.data?.['by']} wrote with token ${last.data?.['token']} after ${after.data?.['by']} wrote with token ${after.data?.['token']}`,
           ...(last.metadata.resourceVersion ? { resourceVersion: last.metadata.resourceVersion } : {}),
         },
         'slow',

@@ -21,11 +21,11 @@ const deposits: Readonly<Record<string, number>> = { ann: 10, ben: 5 }
 export const lostUpdate: Lesson = {
   name: 'lost-update',
   title: 'The lost update',
-  bug: { name: 'writes-without-version', about: 'a teller writes the account without saying which version of it has been read' },
-  question: 'Both tellers are told that their deposit is done. Which message, had it come a little earlier, would have saved the money?',
+  bug: { name: 'writes-without-version', about: 'a teller updates the account without the resourceVersion that it read' },
+  question: 'Both deposits succeed. Which message would have prevented the loss if it had arrived earlier?',
   hints: ['run-to PUT /api/v1', 'object ConfigMap account', 'run-to violation'],
   repair:
-    'Send the resourceVersion that was read: the API server answers 409 Conflict to whoever read too early, who then reads again. (A server-side patch of the one field is another way, where it can be said without reading.)',
+    'Send the resourceVersion that was read. The API server rejects a stale update with 409 Conflict, and the client reads again and retries. If the change does not depend on the old value, use a patch.',
   cast: 'api',
   seed: '1',
   diagram: { actors: ['ann', 'ben', 'apiserver'], types: ['call', 'result'], methods: ['request', 'deposit'] },
@@ -90,7 +90,7 @@ function audit({ client, context }: Stagehand, judge: Judge, signal: AbortSignal
           {
             invariant: 'NoLostUpdate',
             objects: [`ConfigMap ${namespace}/${name}`],
-            message: `it held ${before}, ${by} added ${amount}, and it holds ${balance}`,
+            message: `the balance was ${before} and ${by} added ${amount}, but it is now ${balance}`,
             ...(object.metadata.resourceVersion ? { resourceVersion: object.metadata.resourceVersion } : {}),
           },
           by,

@@ -27,11 +27,11 @@ const timeoutMs = 5_000
 export const mutualCall: Lesson = {
   name: 'mutual-call',
   title: 'Deadlock by mutual call',
-  bug: { name: 'waits-while-busy', about: 'an account is busy with a payment until the other account has answered' },
-  question: 'Nobody here takes a lock. What is held, then, and what is waited for?',
+  bug: { name: 'waits-while-busy', about: 'an account handles no other payment while it waits for the other account' },
+  question: 'There is no explicit lock. What does each actor hold, and what is it waiting for?',
   hints: ['run-to received call pay', 'state ann', 'run-to 3s', 'state ann', 'state ben'],
   repair:
-    'Do not wait for another actor while keeping others waiting for you: finish your own part, go on with the next message, and let the answer come as a message of its own. (An order in which everybody takes things helps as well; here the two have none.)',
+    'Do not block your own queue while calling another actor. Finish the local work, release the queue, and handle the response when it arrives. Acquiring resources in a fixed order also prevents deadlock.',
   cast: 'none',
   seed: '1',
   diagram: { actors: ['cluster', 'ann', 'ben'], types: ['call', 'result', 'failure'] },
@@ -53,7 +53,7 @@ export const mutualCall: Lesson = {
     over.abort()
     for (const code of failures)
       if (code !== undefined && judge.violations.length === 0)
-        judge.broken({ invariant: 'PaymentsEnd', objects: ['actor ann', 'actor ben'], message: `a payment ended as ${code}` }, 'cluster')
+        judge.broken({ invariant: 'PaymentsEnd', objects: ['actor ann', 'actor ben'], message: `a payment failed with ${code}` }, 'cluster')
     if (failures.every((code) => code === undefined)) {
       const balances = await Promise.all(['ann', 'ben'].map((name) => context.actor<AccountProtocol>(name).call('balance', {})))
       if (balances[0]?.balance !== initial - 10 || balances[1]?.balance !== initial + 10)

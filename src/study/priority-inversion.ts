@@ -32,11 +32,11 @@ const boundMs = 100
 export const priorityInversion: Lesson = {
   name: 'priority-inversion',
   title: 'Priority inversion in a queue',
-  bug: { name: 'no-inheritance', about: 'a job that keeps an urgent one waiting is as unimportant as before' },
-  question: 'Which job does the urgent one wait for: the one that holds the disk, or another?',
+  bug: { name: 'no-inheritance', about: 'a job that blocks a high-priority job keeps its own low priority' },
+  question: 'Which jobs delay the urgent job: the one that holds the disk, or the others?',
   hints: ['run-to call run name urgent', 'state worker', 'run-to 60ms', 'state worker', 'run-to violation'],
   repair:
-    'Whoever holds what an urgent job waits for is as urgent as that job, for as long as it holds it (priority inheritance). Or: hold nothing while you can be kept from going on.',
+    'Use priority inheritance: a job that holds a resource runs at the priority of the most urgent job waiting for it. Alternatively, never hold a resource while you can be preempted.',
   cast: 'none',
   seed: '1',
   diagram: { actors: ['cluster', 'worker'], types: ['call', 'result'], methods: ['run'] },
@@ -56,7 +56,7 @@ export const priorityInversion: Lesson = {
     await Promise.race([urgent, sleep(context.clock, boundMs)])
     if (!done)
       judge.broken(
-        { invariant: 'UrgentIsSoon', objects: ['job urgent'], message: `it is not done after ${boundMs} ms, with 10 ms of work` },
+        { invariant: 'UrgentIsSoon', objects: ['job urgent'], message: `still unfinished after ${boundMs} ms, although it needs only 10 ms` },
         'worker',
       )
     await Promise.all([lowly, urgent, ...between])

@@ -37,12 +37,12 @@ export const splitBrain: Lesson = {
   title: 'Split brain',
   bug: {
     name: 'old-leader-answers',
-    about: 'a leader that no quorum answers goes on leading, and answers reads without asking whether it still leads',
+    about: 'a leader that lost its quorum does not step down, and serves reads without confirming its leadership',
   },
-  question: 'At the moment of the read, could the old leader have known by itself, without any message, that its answer was wrong?',
+  question: 'Without exchanging any message, could the old leader have known that its value was stale?',
   hints: ['run-to cut', 'state store-1', 'state store-2', 'run-to violation', 'back 1', 'list'],
   repair:
-    'Before a leader answers a read it must hear from a majority that it still leads (ReadIndex), and one that hears no majority steps down (CheckQuorum). Whoever is cut off then refuses, and its clients wait: consistency is paid for in availability.',
+    'A leader confirms its leadership with a majority before serving a read (ReadIndex), and steps down if it loses contact with the majority (CheckQuorum). Clients of an isolated replica must then wait: consistency costs availability.',
   cast: 'store',
   replicas: 3,
   mutants: ['leader-never-steps-down', 'read-unconfirmed'],
@@ -67,7 +67,7 @@ export const splitBrain: Lesson = {
     const { value } = await left.call('read', { replicas: [old] })
     if (value === 'one')
       judge.broken(
-        { invariant: 'Linearizable', objects: [`key ${key}`], message: `${old} answers "one" after "two" was acknowledged` },
+        { invariant: 'Linearizable', objects: [`key ${key}`], message: `${old} returned "one" after the write of "two" was acknowledged` },
         old,
       )
     await heal()

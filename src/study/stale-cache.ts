@@ -32,11 +32,11 @@ const lagMs = 300
 export const staleCache: Lesson = {
   name: 'stale-cache',
   title: 'The stale cache',
-  bug: { name: 'trusts-its-cache', about: 'the controller takes what its cache shows for what there is, right after having written' },
-  question: 'The cache was right: it showed a state that there was. What did the controller know that its cache did not?',
+  bug: { name: 'trusts-its-cache', about: 'the controller trusts a cache that does not yet include its own write' },
+  question: 'The cache held a valid earlier state. What did the controller know that the cache did not?',
   hints: ['run-to POST', 'run-to reconcile', 'state controller', 'run-to violation'],
   repair:
-    'Note every write, and do not act on an object before the cache shows what was written for it: a resourceVersion at least as new. A list at every reconcile would do, too, at the price of a list at every reconcile.',
+    'Record the resourceVersion of each write, and reconcile the object again only when the cache has reached it. Listing from the API server on every reconcile also works, but costs more.',
   cast: 'api',
   seed: '1',
   diagram: { actors: ['cluster', 'controller', 'apiserver'], types: ['call', 'result', 'item'], methods: ['request', 'reconcile', 'open'] },

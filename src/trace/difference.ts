@@ -41,9 +41,9 @@ function same(a: unknown, b: unknown): boolean {
 /** The divergence in lines for people. */
 export function formatDivergence({ at, a, b, fields }: Divergence): string {
   const line = (record: TraceRecord | undefined) =>
-    record ? `${record.at.toFixed(3)} ms ${record.actor}#${record.incarnation} ${titleOf(record)}${detailOf(record)}` : 'the run is over'
+    record ? `${record.at.toFixed(3)} ms ${record.actor}#${record.incarnation} ${titleOf(record)}${detailOf(record)}` : 'end of the run'
   const what = fields.length > 0 ? ` in ${fields.join(', ')}` : ''
-  return [`The runs part at record ${at + 1}${what}:`, `  a: ${line(a)}`, `  b: ${line(b)}`].join('\n')
+  return [`The runs first differ at record ${at + 1}${what}:`, `  a: ${line(a)}`, `  b: ${line(b)}`].join('\n')
 }
 
 function detailOf({ kind, detail }: TraceRecord): string {

@@ -30,7 +30,7 @@ export function formatTrace({ header, records }: TraceFile): string {
 export function parseTrace(text: string): TraceFile {
   const lines = text.split('\n')
   // The last line ends too: a file that was cut in the middle of a line is damaged.
-  if (lines.pop() !== '') throw damaged(lines.length + 1, 'it does not end with a line feed')
+  if (lines.pop() !== '') throw damaged(lines.length + 1, 'the final newline is missing')
   const header = parseHeader(lines[0] ?? '')
   return { header, records: lines.slice(1).map((line, i) => parseRecord(line, i + 2)) }
 }
@@ -39,9 +39,9 @@ export function parseTrace(text: string): TraceFile {
 export function parseHeader(line: string): TraceHeader {
   const header = parseLine(line, 1)
   const version = header['troupeTrace']
-  if (version === undefined) throw damaged(1, 'there is no "troupeTrace" in its header')
+  if (version === undefined) throw damaged(1, 'the header has no "troupeTrace" field')
   if (version !== traceVersion)
-    throw new CodedError('TraceVersion', `Cannot read the trace: it is of version ${JSON.stringify(version)}, not ${traceVersion}`)
+    throw new CodedError('TraceVersion', `Cannot read the trace: format version is ${JSON.stringify(version)}, expected ${traceVersion}`)
   if ((header['source'] !== 'simulation' && header['source'] !== 'cluster') || typeof header['epochMs'] !== 'number')
     throw damaged(1, 'its header lacks "source" or "epochMs"')
   return header as unknown as TraceHeader
@@ -62,9 +62,9 @@ function parseLine(line: string, number: number): Record<string, unknown> {
   try {
     value = JSON.parse(line)
   } catch {
-    throw damaged(number, 'it is no JSON')
+    throw damaged(number, 'invalid JSON')
   }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw damaged(number, 'it is no JSON object')
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw damaged(number, 'expected a JSON object')
   return value as Record<string, unknown>
 }
 

@@ -60,13 +60,13 @@ function markup(title: string): string {
   <span class="group">
     <label class="button" title="Compare with the trace of a second run (NDJSON)">Compare…<input id="other" type="file" accept=".ndjson,.json,.jsonl,.txt"></label>
     <button id="swap" title="Show the other run (x)" hidden>Run A</button>
-    <button id="help" title="Keys (?)" aria-label="Keys">?</button>
+    <button id="help" title="Keyboard shortcuts (?)" aria-label="Keyboard shortcuts">?</button>
   </span>
 </header>
 <div id="banner" role="status" hidden></div>
 <main>
   <div id="stage">
-    <canvas id="diagram" tabindex="0" aria-label="Space-time diagram. Arrow keys walk along events; details are in the panel."></canvas>
+    <canvas id="diagram" tabindex="0" aria-label="Space-time diagram. Arrow keys move between events; details are in the panel."></canvas>
     <canvas id="map" aria-hidden="true"></canvas>
     <div id="tip" hidden></div>
   </div>
@@ -79,17 +79,17 @@ function markup(title: string): string {
   </aside>
 </main>
 <footer id="status"></footer>
-<dialog id="keys"><h2>Keys</h2><table>
+<dialog id="keys"><h2>Keyboard shortcuts</h2><table>
 <tr><td><kbd>↓</kbd> <kbd>↑</kbd></td><td>next, previous event of the same actor</td></tr>
 <tr><td><kbd>Shift</kbd>+<kbd>↓</kbd> <kbd>↑</kbd></td><td>next, previous event of any actor</td></tr>
-<tr><td><kbd>←</kbd> <kbd>→</kbd></td><td>to where the message came from, to where it went</td></tr>
+<tr><td><kbd>←</kbd> <kbd>→</kbd></td><td>go to the message's sender, receiver</td></tr>
 <tr><td><kbd>r</kbd> <kbd>o</kbd></td><td>follow the event's request, its object</td></tr>
-<tr><td><kbd>Esc</kbd></td><td>follow nothing, then select nothing</td></tr>
+<tr><td><kbd>Esc</kbd></td><td>stop following, then clear the selection</td></tr>
 <tr><td><kbd>/</kbd> <kbd>n</kbd> <kbd>N</kbd></td><td>search, next and previous match</td></tr>
 <tr><td><kbd>v</kbd> <kbd>c</kbd></td><td>first violation; next fault or crash</td></tr>
 <tr><td><kbd>t</kbd> <kbd>+</kbd> <kbd>-</kbd> <kbd>0</kbd></td><td>time scale; zoom; whole run</td></tr>
 <tr><td><kbd>PgUp</kbd> <kbd>PgDn</kbd> <kbd>Home</kbd> <kbd>End</kbd></td><td>scroll</td></tr>
-<tr><td><kbd>x</kbd> <kbd>d</kbd></td><td>the other run; where the two part</td></tr>
+<tr><td><kbd>x</kbd> <kbd>d</kbd></td><td>switch run; go to the first difference</td></tr>
 <tr><td>wheel · <kbd>Ctrl</kbd>+wheel · <kbd>Shift</kbd>+wheel</td><td>scroll · zoom · sideways</td></tr>
 </table><form method="dialog"><button>Close</button></form></dialog>`
 }

@@ -30,7 +30,7 @@ export function formatMermaid(run: Run, { linesMax = 200 }: MermaidOptions = {})
   if (left > 0) {
     const over = [...run.actors.map(({ name }) => name).filter((name) => shown.has(name))]
     const ends = over.length > 1 ? `${idOf(over[0] ?? '')},${idOf(over.at(-1) ?? '')}` : idOf(over[0] ?? '')
-    lines.push(`  note over ${ends}: cut here: ${left} more messages and events are not drawn, of ${left + body.length}`)
+    lines.push(`  note over ${ends}: truncated: ${left} of ${left + body.length} messages and events are not shown`)
   }
   return `${lines.join('\n')}\n`
 }

@@ -31,7 +31,7 @@ export function createTraceRecorder(emit: (record: TraceRecord) => void): TraceR
           for (const one of event.events) emit(recordOf(one, address, slot))
           return void actors.set(address.name, { address, slot, clock: event.events.at(-1)?.clock ?? [] })
         case 'dropped':
-          return lifecycle('note', event.at, address, slot, `${event.events} events were not recorded: their reader was too slow`)
+          return lifecycle('note', event.at, address, slot, `${event.events} events were not recorded: the trace reader was too slow`)
         case 'started':
           return lifecycle('started', event.at, address, slot, address.role)
         case 'ready':

@@ -5,28 +5,21 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import t from 'tap'
+import { docExamples } from '../support/doc-examples.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const cli = join(root, 'dist/src/cli/main.js')
 const sim = (...args: string[]) => spawnSync(process.execPath, [cli, 'sim', ...args], { cwd: root, encoding: 'utf8', timeout: 240_000 })
 const hashIn = (text: string): string | undefined => /hash ([0-9a-f]{16})/.exec(text)?.[1]
 
-t.test('the stale cache is found, and its replay line plays the same run', { timeout: 300_000 }, async (t) => {
-  const { status, stdout, stderr } = sim('--scenario-file', 'docs/guides/simulate.stale.mjs', '--strategy', 'directed', '--until-fail')
-  t.equal(status, 1, stdout + stderr)
-  t.match(stdout, /copier starts again .* and sees the state before that/)
-  t.match(stdout, /SameEndState: ConfigMap default\/shop-\*: found 2 at the end, but 1 in the run without faults/)
-  const line = /^replay: troupe sim (.*)$/m.exec(stdout)?.[1] ?? ''
-  t.match(line, /--strategy directed:\d+/)
-  const again = sim(...line.split(' '))
-  t.equal(again.status, 1, again.stderr)
-  t.equal(hashIn(again.stdout), hashIn(stdout))
-})
-
-t.test('without the bug every point passes', { timeout: 300_000 }, async (t) => {
-  const { status, stdout, stderr } = sim('--scenario-file', 'docs/guides/simulate.fixed.mjs', '--strategy', 'directed')
-  t.equal(status, 0, stdout + stderr)
-  t.match(stderr, /stale +4 +0 +0/)
+t.test('the guide finds the bug, replays it and verifies the fix', { timeout: 300_000 }, async (t) => {
+  const { sh, js, block } = docExamples(t, 'docs/guides/simulate.md')
+  const { stdout, stderr } = await sh(block('Find a bug', 'sh'), 1)
+  for (const shown of block('Find a bug', 'text').trim().split(/\n|\.\.\./)) t.match(stderr + stdout, shown)
+  const replayed = await sh(/^replay: (.*)$/m.exec(stdout)[1], 1)
+  t.match(replayed.stdout, `hash ${hashIn(stdout)}`)
+  t.match((await sh(block('Fix it', 'sh'))).stderr, /stale +4 +0 +0/)
+  t.match((await js(block('Use it in a test', 'js'))).stdout, /^[1-9]\d* runs passed/)
 })
 
 t.test('the guide shows these files as they are, and what it names is there', async (t) => {
@@ -47,14 +40,14 @@ t.test('what is no scenario is refused before anything starts', async (t) => {
   }
   const ofScheduler = JSON.stringify({ name: 'p', duration: '1s', steps: [{ fault: { type: 'kill', actors: 'scheduler' } }] })
   for (const [args, code, message] of [
-    [['--scenario-file', join(directory, 'none.mjs')], 8, /there is no such file/],
-    [['--scenario-file', file('a.mjs', 'export const x = 1\n')], 8, /must export `scenario`, or `play`; it exports x/],
+    [['--scenario-file', join(directory, 'none.mjs')], 8, /file not found/],
+    [['--scenario-file', file('a.mjs', 'export const x = 1\n')], 8, /must export `scenario` or `play`, but exports x/],
     [['--scenario-file', file('b.mjs', 'export const scenario = {}\n')], 8, /must have a function `play\(hand\)`/],
     [['--scenario-file', file('c.mjs', 'this is no module\n')], 8, /Cannot load the scenario/],
-    [['--strategy', 'fast'], 2, /there are random, .*directed, exhaustive/],
+    [['--strategy', 'fast'], 2, /available strategies: random, .*directed, exhaustive/],
     [['--target', 'apiserver'], 2, /Cannot use --target/],
     [['--plan', join(directory, 'none.yaml')], 8, /Cannot read the plan/],
-    [['--plan', ofScheduler], 2, /Cannot play "crashes" with a plan/],
+    [['--plan', ofScheduler], 2, /"crashes" has fixed faults/],
     [
       ['--scenario', 'store', '--plan', ofScheduler],
       2,

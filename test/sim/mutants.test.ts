@@ -181,11 +181,11 @@ function table(): string {
         : [...new Set(one.invariants)].join(', ') || 'the plan fails'
     const where =
       one?.seed === undefined
-        ? `not in ${one?.seeds} of ${one?.scenario}`
-        : `${one.scenario}, ${one.seed}${one.plan ? ' with a plan' : one.twice ? ', played twice' : ''}`
+        ? `${one?.scenario}, none of ${one?.seeds} seeds`
+        : `${one.scenario}, ${one.seed}${one.plan ? ' with a plan' : one.twice ? ', with and without faults' : ''}`
     return `| ${layer} | \`${name}\` | ${about} | ${by} | ${where} |`
   })
-  return ['', '| layer | mutant | what is done wrong | found by | first seed |', '| --- | --- | --- | --- | --- |', ...rows, '', ''].join(
+  return ['', '| Layer | Mutant | Bug | Detected by | Scenario and seed |', '| --- | --- | --- | --- | --- |', ...rows, '', ''].join(
     '\n',
   )
 }

@@ -130,9 +130,9 @@ t.test('strategies are decided by the seed, and the portfolio takes each in turn
 
 t.test('what is no strategy and no schedule is refused', (t) => {
   for (const name of ['', 'fast', 'pct', 'pct:0', 'pct:x', 'delay:1.5', 'random:1'])
-    t.throws(() => scheduleOf(name, '1'), { code: 'InvalidOption', message: `Cannot schedule by "${name}"` })
+    t.throws(() => scheduleOf(name, '1'), { code: 'InvalidOption', message: `Unknown strategy "${name}"` })
   for (const text of ['1', '1.', 'x.1', '1.1;2.2'])
-    t.throws(() => parseDeviations(text), { code: 'InvalidOption', message: 'Cannot read the schedule' })
+    t.throws(() => parseDeviations(text), { code: 'InvalidOption', message: 'Invalid schedule entry' })
   t.end()
 })
 

@@ -128,7 +128,7 @@ t.test('a run goes to what is looked for, and stays when it does not come', asyn
 
 t.test('actors and objects are looked at, and nothing moves', async (t) => {
   const { stepper, say } = await opened(t, { of: cluster })
-  await t.rejects(say('object Pod web'), { code: 'NoSuchObject', message: /not on stage yet/ })
+  await t.rejects(say('object Pod web'), { code: 'NoSuchObject', message: /has not started yet/ })
   t.ok(((await say('run-to cluster received result request from apiserver (201')) as Answer & { type: 'moved' }).found)
   const before = formatTrace(stepper.trace())
   const place = stepper.where()

@@ -148,11 +148,11 @@ t.test('troupe store, on a cluster and on its files', async (t) => {
   t.match(status, { leader: /^store-/, replicas: [{ health: 'healthy' }, { health: 'healthy' }, { health: 'healthy' }] })
   const follower = ['store-1', 'store-2', 'store-3'].find((name) => name !== status.leader) as string
   t.equal((await troupe('store', 'move-leader', follower, '--name', 'keep')).stdout, `${follower}\n`)
-  t.match(await troupe('store', 'members', 'remove', follower, '--name', 'keep'), { code: 9, stderr: /leads: move the lead/ })
-  t.match(await troupe('store', 'members', 'remove', 'store-9', '--name', 'keep'), { code: 9, stderr: /no replica "store-9"/ })
-  t.match(await troupe('store', 'members', 'remove', status.leader, '--name', 'keep'), { code: 0, stderr: /is no member any more/ })
+  t.match(await troupe('store', 'members', 'remove', follower, '--name', 'keep'), { code: 9, stderr: /is the leader; run/ })
+  t.match(await troupe('store', 'members', 'remove', 'store-9', '--name', 'keep'), { code: 9, stderr: /unknown replica "store-9"/ })
+  t.match(await troupe('store', 'members', 'remove', status.leader, '--name', 'keep'), { code: 0, stderr: /was removed/ })
   t.match(await troupe('store', 'status', '--name', 'keep'), { code: 9, stdout: /removed/ })
-  t.match(await troupe('store', 'members', 'add', status.leader, '--name', 'keep'), { code: 0, stderr: /is taken in/ })
+  t.match(await troupe('store', 'members', 'add', status.leader, '--name', 'keep'), { code: 0, stderr: /was added as a learner/ })
   for (let voters = 0; voters < 3; ) {
     const { stdout } = await troupe('store', 'members', '--name', 'keep', '--json')
     voters = (JSON.parse(stdout || '[]') as { role: string }[]).filter(({ role }) => role === 'voter').length
@@ -187,7 +187,7 @@ t.test('troupe store, on a cluster and on its files', async (t) => {
   writeFileSync(join(home, 'bad'), bytes)
   t.match(await troupe('store', 'snapshot', 'restore', join(home, 'bad'), '--data-dir', join(home, 'new')), { code: 8, stderr: /checksum/ })
   t.match(await troupe('store', 'snapshot', 'status', join(home, 'nowhere')), { code: 8, stderr: /Cannot read/ })
-  t.match(await troupe('store', 'verify', join(home, 'backups')), { code: 8, stderr: /holds no store/ })
+  t.match(await troupe('store', 'verify', join(home, 'backups')), { code: 8, stderr: /contains no store/ })
   t.equal((await troupe('store', 'snapshot', 'restore', join(home, 'live'), '--data-dir', join(home, 'new'), '--revision', '-1')).code, 2)
 
   const second = await up('other', '--restore', join(home, 'live'))

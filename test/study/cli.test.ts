@@ -32,11 +32,11 @@ t.test('lessons are listed and played; the exit code is the verdict', { timeout:
     troupe(['study', 'run', 'mutual-fall']),
   ])
   t.equal(buggy.code, 1)
-  t.match(buggy.stdout, /verdict: FAILED\nNoDeadlock[\s\S]*the question: Nobody here[\s\S]*step it: troupe step --lesson mutual-call\n/)
+  t.match(buggy.stdout, /verdict: FAILED\nNoDeadlock[\s\S]*question: There is no explicit lock[\s\S]*debug: troupe step --lesson mutual-call\n/)
   t.equal(fixed.code, 0)
   t.match(JSON.parse(fixed.stdout), { ok: true, fixed: true, lesson: 'mutual-call' })
   t.equal(unknown.code, 2)
-  t.match(unknown.stderr, /Cannot find the lesson "mutual-fall": there are lost-update/)
+  t.match(unknown.stderr, /Unknown lesson "mutual-fall"; available lessons: lost-update/)
 })
 
 t.test("a lesson's trace is written, and its diagram printed", { timeout: 120_000 }, async (t) => {
@@ -76,7 +76,7 @@ t.test('a run is stepped from a pipe', { timeout: 120_000 }, async (t) => {
 
   const refused = await troupe(['step', '--lesson', 'mutual-call'], `leap\nstep\ntrace ${join(folder, 'run.doc')}\n`)
   t.equal(refused.code, 1)
-  t.match(refused.stderr, /there is no command "leap"[\s\S]*must end in/)
+  t.match(refused.stderr, /unknown name "leap"[\s\S]*must end in/)
   t.match(refused.stdout, /^event 1 /m, 'what can be done is done')
   const wrong = await troupe(['step', '--lesson', 'mutual-call', '--mutant', 'votes-twice'])
   t.equal(wrong.code, 2)

@@ -53,7 +53,7 @@ t.test('a simulated run is exported, read again, and compared', async (t) => {
   writeFileSync(file('changed.ndjson'), lines.join('\n'))
   const parted = await troupe(['trace', 'diff', file('3.ndjson'), file('changed.ndjson')])
   t.equal(parted.code, 1)
-  t.match(parted.stdout, /part at record 100 in incarnation/)
+  t.match(parted.stdout, /first differ at record 100 in incarnation/)
 })
 
 t.test('what cannot be done is said before anything starts', async (t) => {
@@ -62,14 +62,14 @@ t.test('what cannot be done is said before anything starts', async (t) => {
   const refusals: readonly (readonly [args: readonly string[], code: number, message: RegExp])[] = [
     [['export'], 2, /one of --seed, --input and --name/],
     [['export', '--seed', '1', '--input', 'x'], 2, /one of --seed, --input and --name/],
-    [['export', '--seed', '1', '--compare', 'x'], 2, /--compare is for html/],
-    [['export', '--input', 'x', '--scenario', 'storm'], 2, /go with --seed/],
+    [['export', '--seed', '1', '--compare', 'x'], 2, /--compare requires the html format/],
+    [['export', '--input', 'x', '--scenario', 'storm'], 2, /require --seed/],
     [['export', '--seed', '1', '--scenario', 'nothing'], 2, /nothing/],
     [['export', '--seed', '1', '--format', 'pdf'], 2, /Allowed choices/],
     [['export', '--name', 'nobody', '--duration', 'long'], 2, /duration/],
     [['export', '--name', 'nobody'], 3, /not running/],
     [['export', '--input', file('none')], 8, /ENOENT/],
-    [['export', '--input', file('new.ndjson')], 8, /version 2, not 1/],
+    [['export', '--input', file('new.ndjson')], 8, /version is 2, expected 1/],
     [['export', '--input', file('half.ndjson')], 8, /line 2/],
     [['diff', file('half.ndjson'), 'seed:1'], 8, /line 2/],
     [['diff', 'a', 'b', '--ignore', 'everything'], 2, /none of/],

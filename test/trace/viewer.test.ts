@@ -115,7 +115,7 @@ t.test('a second run is compared, and a damaged one refused', { skip: noChromium
   const changed = failing.records.map((record, i): TraceRecord => (i === at ? { ...record, detail: 'something else' } : record))
   const other = { header: failing.header, records: changed }
   const page = await open(t, { ...failing, header: { ...failing.header, seed: 'a' } }, other)
-  t.match(await text(page, 'banner'), new RegExp(`The runs part at record ${at + 1} in detail`))
+  t.match(await text(page, 'banner'), new RegExp(`The runs first differ at record ${at + 1} in detail`))
   t.match(await text(page, 'details'), new RegExp(`${at + 1} of the run`))
   await press(page, 'x')
   t.match(await text(page, 'details'), /something else/)
@@ -142,7 +142,7 @@ t.test('sixty thousand events are scrolled, zoomed and searched', { skip: noChro
   for (const key of ['End', 'PageUp', '0', 'Home', '+', '+', 't', '0', 't']) await press(page, key)
   t.comment(`nine views in ${Math.round(performance.now() - began)} ms`)
   await press(page, '0')
-  t.match(await text(page, 'status'), /arrows in sight are drawn/)
+  t.match(await text(page, 'status'), /arrows: zoom in to see all/)
   await type(page, 'search', 'number 29001', 'input')
   t.match(await text(page, 'found'), /1 of 2/)
   await drawn(page)

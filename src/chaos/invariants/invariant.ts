@@ -12,38 +12,38 @@ import type { World } from './world.js'
 
 export type { ObjectEvent, Observed } from './observed.js'
 
-/** A change as checkers see it: with the version before, undefined when the object was not known. */
+/** A change to an object. `previous` is undefined if the object had not been seen before. */
 export interface ObjectChange extends ObjectEvent {
   readonly previous: KubeObject | undefined
 }
 
-/** What a checker says; the monitor adds the invariant's name, the resourceVersion and the time. */
+/** A problem found by a checker. The monitor adds the invariant's name, the resourceVersion and the time. */
 export interface Finding {
-  /** The objects it is about, as describeObject() names them. */
+  /** The objects involved, such as `Pod default/web-1`. */
   readonly objects: readonly string[]
   readonly message: string
 }
 
 export interface Checker {
-  /** The world already shows the change. */
+  /** Called for each change. `world` already includes it. */
   observe?(change: ObjectChange, world: World): readonly Finding[] | undefined
-  /** After every event of any kind. */
+  /** Called after every event of any kind. */
   tick?(world: World): readonly Finding[] | undefined
-  /** Once, at the end. */
+  /** Called once, at the end of the run. */
   finish?(world: World): readonly Finding[] | undefined
 }
 
-/** How long is too long, and how much is too much. Times count only while no fault is in force. */
+/** Limits used by the checkers. Time limits run only while no fault is active. */
 export interface Bounds {
-  /** For a controller to mend what is wrong. */
+  /** Time for a controller to react to a problem. */
   readonly reactionMs: number
-  /** For everything to be as it is asked to be. */
+  /** Time for the cluster to reach the desired state. */
   readonly convergenceMs: number
   /** Writes to one object in a minute. */
   readonly writesPerMinuteMax: number
   /** Writes to one object that change nothing, in a whole run. */
   readonly emptyWritesMax: number
-  /** By how much a lease's holder and the observer may disagree about time. */
+  /** Allowed clock difference between a Lease's holder and the observer. */
   readonly leaseToleranceMs: number
 }
 
@@ -56,13 +56,13 @@ export const defaultBounds: Bounds = {
 }
 
 export interface Invariant {
-  /** In one word, as `PodBoundOnce`. */
+  /** An identifier such as `PodBoundOnce`. */
   readonly name: string
-  /** What always holds, in one sentence. */
+  /** The rule, in one sentence. */
   readonly description: string
-  /** Where it is promised: documentation, KEP, upstream path. */
+  /** Where the rule is specified: documentation, a KEP or an upstream source path. */
   readonly source: string
-  /** A checker that has seen nothing yet. */
+  /** Creates the checker for one run. */
   begin(bounds: Bounds): Checker
 }
 

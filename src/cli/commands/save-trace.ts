@@ -17,7 +17,7 @@ const formats: Readonly<Record<string, TraceFormat>> = {
 export function traceFormatOf(file: string): TraceFormat {
   const format = formats[extname(file)]
   if (format) return format
-  throw new CodedError('InvalidOption', `Cannot write "${file}": its name must end in ${Object.keys(formats).join(', ')}`)
+  throw new CodedError('InvalidOption', `Cannot write "${file}": the file name must end in one of ${Object.keys(formats).join(', ')}`)
 }
 
 export async function saveTrace(file: string, trace: TraceFile): Promise<void> {

@@ -13,8 +13,8 @@ export function show({ spec, result }: Played, json: boolean): void {
   const { coverage: _, ...told } = result
   print(told, json, ({ seed, ok, hash, events, virtualMs, message, strategy, about, faults, inconclusive, judged }) =>
     [
-      `seed ${seed}  ${ok ? (inconclusive ? 'ok, but a fault never acted' : 'ok') : 'FAILED'}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${
-        judged === undefined ? '' : `  ${judged} operations judged`
+      `seed ${seed}  ${ok ? (inconclusive ? 'ok, but a fault never took effect' : 'ok') : 'FAILED'}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${
+        judged === undefined ? '' : `  ${judged} operations checked`
       }${spec.strategy === strategy && !strategy.startsWith('directed') ? '' : `  ${strategy}`}${about === undefined ? '' : `  ${about}`}`,
       ...(ok ? [] : [message, ...(faults ? [`faults: ${faults}`] : []), `replay: ${replayLine(spec)}`]),
     ].join('\n'),
@@ -57,8 +57,8 @@ export function describeCoverage(coverage: Coverage): string {
       ['NEVER DELIVERED TO', 'STATE', 'MESSAGE'],
       never.map(({ role, state, message }) => [role, state === '*' ? 'any' : state, message]),
     ),
-    table(['ROLE', 'ENDED AS', 'TIMES'], ends.sort()),
-    ...(acted.length > 0 ? [table(['FAULT', 'IN FORCE', 'ACTED'], acted)] : []),
-    `${rows.length} pairs of state and message were seen, ${never.length} never`,
+    table(['ROLE', 'EXIT REASON', 'TIMES'], ends.sort()),
+    ...(acted.length > 0 ? [table(['FAULT', 'INJECTIONS', 'HITS'], acted)] : []),
+    `State and message pairs: ${rows.length} covered, ${never.length} not covered`,
   ].join('\n\n')
 }

@@ -84,8 +84,8 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
   }
   const seconds = (performance.now() - startedAt) / 1000
   process.stderr.write(
-    `${runs} ${what} in ${seconds.toFixed(1)} s: ${failed.length} failed; ${Math.round((runs * 60) / seconds)} ${what} a minute, ` +
-      `${Math.round(events / seconds)} events a second, ${(virtualMs / 1000 / seconds).toFixed(1)} simulated seconds a second${judged === undefined ? '' : `, ${judged} operations judged`}\n`,
+    `${runs} ${what} in ${seconds.toFixed(1)} s: ${failed.length} failed; ${Math.round((runs * 60) / seconds)} ${what}/min, ` +
+      `${Math.round(events / seconds)} events/s, ${(virtualMs / 1000 / seconds).toFixed(1)} simulated seconds per second${judged === undefined ? '' : `, ${judged} operations checked`}\n`,
   )
   return { failed, runs, coverage, interrupted }
 }

@@ -94,19 +94,19 @@ function checkOptions({
     throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
   }
   if (log !== undefined && ((seeds ?? 1) !== 1 || untilFail || strategy === 'directed' || strategy === 'exhaustive'))
-    refuse('log', 'it is of one run')
-  if (scenario !== undefined && scenarioFile !== undefined) refuse('scenario-file', 'there is --scenario as well')
+    refuse('log', 'it requires a single run')
+  if (scenario !== undefined && scenarioFile !== undefined) refuse('scenario-file', 'it conflicts with --scenario')
   const isDirected = strategy.startsWith('directed')
-  if (target && !isDirected) refuse('target', 'only --strategy directed has targets')
-  if (points !== undefined && strategy !== 'directed') refuse('points', 'only --strategy directed has points')
+  if (target && !isDirected) refuse('target', 'it requires --strategy directed')
+  if (points !== undefined && strategy !== 'directed') refuse('points', 'it requires --strategy directed')
   if (seeds === 0) refuse('seeds', 'it must be at least 1')
   if (points === 0) refuse('points', 'it must be at least 1')
   if ((orders ?? depth) !== undefined && strategy !== 'exhaustive')
-    refuse(orders === undefined ? 'depth' : 'orders', 'only --strategy exhaustive tries orders')
+    refuse(orders === undefined ? 'depth' : 'orders', 'it requires --strategy exhaustive')
   if (orders === 0 || depth === 0) refuse(orders === 0 ? 'orders' : 'depth', 'it must be at least 1')
-  if (strategy === 'exhaustive' && coverage !== undefined) refuse('coverage', 'an exhaustive exploration does not tell it')
+  if (strategy === 'exhaustive' && coverage !== undefined) refuse('coverage', '--strategy exhaustive does not collect coverage')
   if ((strategy === 'directed' || strategy === 'exhaustive') && (seeds !== undefined || (untilFail && strategy === 'exhaustive')))
-    refuse(seeds === undefined ? 'until-fail' : 'seeds', `${strategy} explores one seed`)
+    refuse(seeds === undefined ? 'until-fail' : 'seeds', `--strategy ${strategy} explores a single seed`)
 }
 
 /** The plan in a file, or in JSON. */
@@ -165,8 +165,8 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   const all = await directedPoints(spec, { turn: nextTurn, scenario: own })
   const points = all.slice(0, most)
   const kinds = new Set(all.map(({ kind }) => kind)).size
-  const rest = points.length < all.length ? ` of ${kinds} kinds; ${points.length} are played, --points ${all.length} plays them all` : ''
-  process.stderr.write(`the run without faults has ${all.length} points${rest}\n`)
+  const rest = points.length < all.length ? ` of ${kinds} kinds; running ${points.length} (use --points ${all.length} to run all)` : ''
+  process.stderr.write(`Found ${all.length} fault injection points${rest}\n`)
   const counts = new Map<string, { points: number; failed: number; never: number }>()
   const byStrategy = new Map(points.map((point) => [`directed:${point.number}`, point]))
   const { failed, coverage, interrupted } = await sweep({
@@ -183,7 +183,7 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
     },
   })
   const rows = [...counts].map(([pattern, count]) => [pattern, `${count.points}`, `${count.failed}`, `${count.never}`])
-  process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NEVER CAME ABOUT'], rows)}\n`)
+  process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
   await tellCoverage(options, coverage)
   return ended(failed, options, own, interrupted)
 }
@@ -196,9 +196,9 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
     { scenario, seed: spec.seed, mutants: spec.mutants, depth, ...(ordersMax === undefined ? {} : { ordersMax }) },
     { turn: nextTurn },
   )
-  const whole = cutShort ? `of the first ${depth} decisions of a run` : 'of the run'
+  const whole = cutShort ? `the first ${depth} scheduling decisions` : 'the whole run'
   process.stderr.write(
-    `${orders} orders were played, ${complete ? `all ${whole}` : `not all ${whole}`}: ${failed ? 'one failed' : 'none failed'}\n`,
+    `Ran ${orders} interleavings (${complete ? `complete search of ${whole}` : `partial search of ${whole}`}): ${failed ? 'one failed' : 'none failed'}\n`,
   )
   if (!failed) {
     if (json) process.stdout.write(`${JSON.stringify({ orders, complete, cutShort })}\n`)
@@ -223,7 +223,7 @@ async function ended(
   if (shrink) {
     const { minimize } = await import('../../sim/minimize.js')
     const { spec, result, tries } = await minimize(first.spec, first.result, async (spec) => (await here(spec, own, false)).result)
-    process.stderr.write(`the smallest of ${tries} runs that were tried:\n`)
+    process.stderr.write(`Smallest failing run after ${tries} attempts:\n`)
     show({ spec, result }, json)
     if (result.plan && !json) process.stdout.write(`${formatPlan(result.plan)}\n`)
   }

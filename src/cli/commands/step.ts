@@ -41,7 +41,7 @@ export async function step(options: StepOptions): Promise<number> {
   const show = (value: object, text: string) =>
     void process.stdout.write(json ? `${JSON.stringify(value)}\n` : text === '' ? '' : `${text}\n`)
   const interactive = process.stdin.isTTY === true
-  if (interactive) process.stderr.write('Nothing has happened yet. "list" tells what may, "help" what one can say.\n')
+  if (interactive) process.stderr.write('Paused before the first event. Type "list" for pending events or "help" for commands.\n')
   const lines = createInterface({ input: process.stdin, output: interactive ? process.stderr : undefined, prompt: 'step> ' })
   let refused = 0
   if (interactive) lines.prompt()
@@ -78,7 +78,7 @@ async function simulation(options: StepOptions): Promise<Opened> {
   if (strategy === 'directed' || strategy === 'exhaustive')
     throw new CodedError(
       'InvalidOption',
-      `Cannot step --strategy ${strategy}: it is many runs; a failed one is told with the line of its own`,
+      `Cannot step through --strategy ${strategy}: it produces several runs. Use the options of the replay command printed for the failed run.`,
     )
   const own = scenarioFile === undefined ? undefined : await (await import('../../jobs/scenario-file.js')).loadScenario(scenarioFile)
   const spec: RunSpec = { seed, scenario, scenarioFile, strategy, plan: await planOf(plan), mutants: mutant }
@@ -95,7 +95,7 @@ async function lesson(
 ): Promise<Opened> {
   for (const [option, value] of Object.entries({ scenario, 'scenario-file': scenarioFile, strategy, plan, mutant }))
     if (value !== undefined)
-      throw new CodedError('InvalidOption', `Cannot step a lesson with --${option}: its cast and its bug are its own`)
+      throw new CodedError('InvalidOption', `Cannot use --${option} with --lesson: a lesson defines its own actors and bug`)
   const { steppableLesson } = await import('../../study/play.js')
   const { lessonOf } = await import('../../study/catalogue.js')
   const found = lessonOf(name)

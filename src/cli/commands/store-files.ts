@@ -31,7 +31,7 @@ async function withStore<T>(dir: string, work: (names: readonly string[]) => Pro
     throw new CodedError('FileUnusable', `Cannot read "${dir}": ${messageOf(error)}`)
   })
   const replicas = names.filter((name) => /^store-\d+$/.test(name)).sort()
-  if (replicas.length === 0) throw new CodedError('FileUnusable', `Cannot read "${dir}": it holds no store`)
+  if (replicas.length === 0) throw new CodedError('FileUnusable', `Cannot read "${dir}": the directory contains no store`)
   const dataDir = await openDataDir(dir)
   try {
     return await work(replicas)
@@ -62,14 +62,14 @@ async function readAll(dir: string, names: readonly string[]): Promise<Found[]> 
 /** The replica that is the most up to date, of a majority that can be read: it has all that was acknowledged. */
 async function best(dir: string, names: readonly string[], replica?: string): Promise<ReplicaCopy> {
   if (replica !== undefined && !names.includes(replica))
-    throw new CodedError('InvalidOption', `Cannot read "${replica}": there are ${names.join(', ')}`)
+    throw new CodedError('InvalidOption', `Unknown replica "${replica}"; available replicas: ${names.join(', ')}`)
   const found = await readAll(dir, replica === undefined ? names : [replica])
   const copies = found.flatMap(({ copy }) => copy ?? [])
   const copy = mostUpToDate(copies)
   const [bad] = found.flatMap(({ error }) => (error === undefined ? [] : [error]))
   if (!copy) throw bad
   if (replica === undefined && copies.length * 2 <= names.length)
-    process.stderr.write(`Only ${copies.length} of ${names.length} replicas can be read: what was acknowledged may be missing\n`)
+    process.stderr.write(`Only ${copies.length} of ${names.length} replicas are readable: acknowledged writes may be missing\n`)
   return copy
 }
 
@@ -121,7 +121,7 @@ export async function defrag({ dataDir }: { readonly dataDir: string }): Promise
   return withStore(dataDir, async (names) => {
     for (const replica of names) {
       const { before, after } = await defragment(await openDisk(join(dataDir, replica)), names.length)
-      process.stderr.write(`${replica}: ${megabytes(before)}, now ${megabytes(after)}\n`)
+      process.stderr.write(`${replica}: ${megabytes(before)} before, ${megabytes(after)} after\n`)
     }
     return exitCodes.ok
   })
@@ -174,13 +174,13 @@ export async function restore(options: RestoreOptions, file: string): Promise<nu
 
 /** Writes the replicas of a new cluster that begins with a snapshot. Throws 'NotEmpty' where there is a store. */
 export async function restoreFile(file: string, { dataDir, replicas, revision }: RestoreOptions): Promise<void> {
-  if (![1, 3, 5].includes(replicas)) throw new CodedError('InvalidOption', `Cannot restore: replicas is ${replicas}, it must be 1, 3 or 5`)
+  if (![1, 3, 5].includes(replicas)) throw new CodedError('InvalidOption', `Cannot restore: --replicas must be 1, 3 or 5, got ${replicas}`)
   const whole = await readFile(file)
   const copy = { state: revision === undefined ? whole.state : stateAt(whole.state, revision), marker: whole.marker }
   const dir = resolve(dataDir)
   const there = await readdir(dir).catch(() => [] as string[])
   if (there.some((name) => /^store-\d+$/.test(name)))
-    throw new CodedError('NotEmpty', `Cannot restore to "${dir}": there is a store in it already`)
+    throw new CodedError('NotEmpty', `Cannot restore to "${dir}": the directory already contains a store`)
   const opened = await openDataDir(dir)
   try {
     for (let place = 1; place <= replicas; place++) {

@@ -68,7 +68,7 @@ export async function members({ name, json = false }: LiveOptions): Promise<numb
 export async function changeMember({ name }: LiveOptions, action: 'add' | 'remove' | 'promote', replica: string): Promise<number> {
   const { socket } = await registrationOf(name)
   await sendCommand(socket, 'POST', `/store/members/${encodeURIComponent(replica)}/${action}`)
-  const done = { add: 'is taken in, and votes when it has caught up', remove: 'is no member any more', promote: 'votes' }
+  const done = { add: 'was added as a learner and will become a voter once it has caught up', remove: 'was removed', promote: 'is now a voter' }
   process.stderr.write(`"${replica}" ${done[action]}\n`)
   return exitCodes.ok
 }
@@ -84,7 +84,7 @@ export async function moveLeader({ name }: LiveOptions, replica: string | undefi
 export async function defrag({ name }: LiveOptions): Promise<number> {
   const { socket } = await registrationOf(name)
   await sendCommand(socket, 'POST', '/store/defragment')
-  process.stderr.write(`The replicas of cluster "${name}" take a snapshot and give the log before it up\n`)
+  process.stderr.write(`Defragmenting cluster "${name}": each replica takes a snapshot and discards its older log\n`)
   return exitCodes.ok
 }
 

@@ -13,7 +13,7 @@ export async function list({ json = false }: { readonly json?: boolean }): Promi
     json,
     (all) =>
       table(
-        ['LESSON', 'ABOUT', 'BUG'],
+        ['LESSON', 'TITLE', 'BUG'],
         all.map(({ name, title, bug }) => [name, title, bug.name]),
       ),
   )
@@ -48,11 +48,11 @@ export async function run(name: string, { trace, json = false, ...options }: Stu
     json,
     ({ ok, message, events, virtualMs, hash }) =>
       [
-        `${title}, ${fixed ? 'repaired' : `with the bug "${bug.name}": ${bug.about}`}`,
-        `verdict: ${ok ? 'all that was promised held' : `FAILED\n${message}`}`,
+        `${title}, ${fixed ? 'fixed' : `with the bug "${bug.name}": ${bug.about}`}`,
+        `verdict: ${ok ? 'passed' : `FAILED\n${message}`}`,
         `         ${events} events in ${(virtualMs / 1000).toFixed(3)} s of virtual time, hash ${hash}`,
-        ...(fixed ? [`the repair: ${repair}`] : [`the question: ${question}`]),
-        `step it: ${step}`,
+        ...(fixed ? [`fix: ${repair}`] : [`question: ${question}`]),
+        `debug: ${step}`,
         ...hints.map((hint) => `         step> ${hint}`),
         `read: docs/study/${name}.md`,
       ].join('\n'),

@@ -44,14 +44,14 @@ export interface TraceExportOptions {
 export async function exportTrace(options: TraceExportOptions): Promise<number> {
   const { format, compare } = options
   if (compare !== undefined && format !== 'html')
-    throw new CodedError('InvalidOption', `Cannot export the trace: --compare is for html, not for ${format}`)
+    throw new CodedError('InvalidOption', `Cannot export the trace: --compare requires the html format, not ${format}`)
   const file = await sourceOf(options)
   const other = compare === undefined ? undefined : await traceOf(compare)
   const text = await renderTrace(file, options, other)
   if (options.output === undefined) await writeOut(text)
   else {
     await writeText(options.output, text)
-    process.stderr.write(`${file.records.length} events to ${options.output}\n`)
+    process.stderr.write(`Wrote ${file.records.length} events to ${options.output}\n`)
   }
   return exitCodes.ok
 }
@@ -59,10 +59,10 @@ export async function exportTrace(options: TraceExportOptions): Promise<number> 
 function sourceOf({ seed, input, name, duration, scenario, strategy, schedule }: TraceExportOptions): Promise<TraceFile> {
   const given = [seed, input, name].filter((source) => source !== undefined)
   if (given.length !== 1)
-    throw new CodedError('InvalidOption', 'Cannot export a trace: it takes one of --seed, --input and --name, to tell which')
+    throw new CodedError('InvalidOption', 'Cannot export a trace: specify exactly one of --seed, --input and --name')
   if (seed !== undefined) return recordSimulation({ seed, scenario, strategy, schedule })
   if (scenario !== undefined || strategy !== undefined || schedule !== undefined)
-    throw new CodedError('InvalidOption', 'Cannot export a trace: --scenario, --strategy and --schedule go with --seed')
+    throw new CodedError('InvalidOption', 'Cannot export a trace: --scenario, --strategy and --schedule require --seed')
   return input === undefined ? recordCluster(name ?? '', duration) : readTrace(input)
 }
 

@@ -26,7 +26,7 @@ export function pointsIn(spec: DirectedSpec, around: Surroundings): Promise<Prep
   if (!scenario.directed)
     throw new CodedError(
       'InvalidOption',
-      `Cannot explore "${scenario.name}" by directed faults: "storm", "tour" and scenarios of your own can be`,
+      `Scenario "${scenario.name}" does not support directed exploration; use "storm", "tour" or a scenario file`,
       {
         details: { option: 'strategy' },
       },
@@ -64,7 +64,7 @@ export async function playPoint(spec: PointSpec, around: Surroundings): Promise<
   const { points, objects } = await pointsIn(spec, { turn: around.turn })
   const point = points[number - 1]
   if (!point && number !== 0)
-    throw new CodedError('InvalidOption', `Cannot play the point ${number}: there are ${points.length}, from 1 on`, {
+    throw new CodedError('InvalidOption', `Cannot run injection point ${number}: points are numbered 1 to ${points.length}`, {
       details: { option: 'strategy' },
     })
   const plan = spec.plan ?? point?.plan ?? calmPlan(seed)

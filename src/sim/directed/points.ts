@@ -139,7 +139,7 @@ function aboutWrite(write: WriteRequest, writes: readonly WriteRequest[]): Draft
   const before = triggerOf(write, writes, 'before')
   const after = triggerOf(write, writes, 'after')
   const what = describeWrite(write)
-  const nth = once.skip > 0 ? ` (number ${once.skip + 1} like it)` : ''
+  const nth = once.skip > 0 ? ` (occurrence ${once.skip + 1})` : ''
   const draft = (pattern: Pattern, about: string, steps: Draft['steps']): Draft => ({
     pattern,
     actor,
@@ -154,8 +154,8 @@ function aboutWrite(write: WriteRequest, writes: readonly WriteRequest[]): Draft
       { fault: { type: 'api-error', code: 503, ...once }, atMs: 0 },
       { fault: kill(actor), atMs: 0, when: before },
     ]),
-    draft('answer-lost', `${actor} ${what}, and gets no answer`, [{ fault: { type: 'api-response-lost', ...once }, atMs: 0 }]),
-    draft('apiserver-crash', `the API server crashes before it answers ${actor}, which ${what}`, [
+    draft('answer-lost', `${actor} ${what}, and the response is lost`, [{ fault: { type: 'api-response-lost', ...once }, atMs: 0 }]),
+    draft('apiserver-crash', `the API server crashes before responding when ${actor} ${what}`, [
       { fault: kill('apiserver'), atMs: 0, when: after },
     ]),
     draft('leader-crash', `the store's leader crashes as ${actor} ${what}`, [
@@ -221,7 +221,7 @@ function aboutChange({ notice, next, cause }: Change, writes: readonly WriteRequ
       pattern: 'stale',
       actor,
       kind: `stale ${delay} ${whose(notice)} ${type} ${resource}`,
-      about: `${actor} starts again ${delay} ms after ${object} ${past[type]}, and sees the state before that`,
+      about: `${actor} restarts ${delay} ms after ${object} ${past[type]}, with a cache from before that change`,
       steps: [
         { fault: { type: 'view-frozen', revision: revision - 1, scope: 'allowed', ...reads }, atMs: delay, forMs: staleMs, when },
         { fault: kill(actor), atMs: delay + 1, when },
@@ -245,7 +245,7 @@ function unobserved(notice: Notice, next: Notice, cause: WriteRequest, writes: r
       pattern: 'unobserved',
       actor,
       kind: `unobserved ${whose(notice)} ${type} ${resource}`,
-      about: `${actor} does not see that ${resource} ${namespace ? `${namespace}/` : ''}${name} ${past[type]}, only what came after`,
+      about: `${actor} does not see that ${resource} ${namespace ? `${namespace}/` : ''}${name} ${past[type]}, only a later state`,
       steps: [
         { fault: { type: 'view-frozen', scope: 'allowed', ...watches }, atMs: 0, forMs: lengthMs + 20, when: first },
         { fault: { type: 'api-error', code: 410, ...watches, times: 1 }, atMs: lengthMs - 1, forMs: 5_000, when },

@@ -52,7 +52,7 @@ export async function prepare({ seed, targets, own, play }: PrepareOptions): Pro
     if (!writers.some((name) => matchesActor([target], { name, role: roles.get(name) ?? '' })))
       throw new CodedError(
         'InvalidOption',
-        `Cannot direct faults at "${target}": it writes nothing in this run; there are ${writers.join(', ')}`,
+        `Cannot target "${target}": it makes no writes in this run; actors that do: ${writers.join(', ')}`,
         {
           details: { option: 'target' },
         },

@@ -15,7 +15,7 @@ export const scenarios: readonly Scenario[] = [crashes, storm, store, election, 
 export function scenarioOf(name: string): Scenario {
   const found = scenarios.find((scenario) => scenario.name === name)
   if (!found)
-    throw new CodedError('InvalidOption', `Cannot play "${name}": there are ${scenarios.map((scenario) => scenario.name).join(', ')}`, {
+    throw new CodedError('InvalidOption', `Unknown scenario "${name}"; available scenarios: ${scenarios.map((scenario) => scenario.name).join(', ')}`, {
       details: { option: 'scenario' },
     })
   return found

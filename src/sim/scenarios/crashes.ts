@@ -15,7 +15,7 @@ const replicasWanted = 6
 
 export const crashes: Scenario = {
   name: 'crashes',
-  description: 'a Deployment is made, then the leader, the API server and a kubelet crash',
+  description: 'creates a Deployment, then crashes the store leader, the API server and a kubelet',
   cast: 'cluster',
   takesNoPlan: true,
   play: crashesUnderDeployment,
@@ -36,7 +36,7 @@ async function crashesUnderDeployment({ context, client, supervisor, kill, leade
     },
   }
   const pause = () => sleep(context.clock, context.random.between(0, 400))
-  await until('the deployment is there', async () => {
+  await until('the Deployment exists', async () => {
     // A create whose answer was lost may have been done.
     const found = await client.get(deployments, 'web', { namespace: 'default' }).catch(() => undefined)
     return (found ?? (await client.create(deployments, web))) !== undefined
@@ -47,7 +47,7 @@ async function crashesUnderDeployment({ context, client, supervisor, kill, leade
   kill('apiserver')
   await pause()
   kill(`kubelet-node-${context.random.between(1, 3)}`)
-  await until('everybody is back', async () => {
+  await until('all actors have recovered', async () => {
     const restarts = workers(supervisor.tree()).map((worker) => (worker.state === 'running' ? worker.restarts : Number.NaN))
     return restarts.reduce((sum, count) => sum + count, 0) === 3
   })

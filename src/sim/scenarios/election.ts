@@ -9,7 +9,7 @@ import { watchMembers } from './store/members.js'
 
 export const election: Scenario = {
   name: 'election',
-  description: 'the leader of three replicas crashes, another one is elected; small enough for all orders (--strategy exhaustive)',
+  description: 'crashes the leader of three replicas and waits for an election; supports --strategy exhaustive',
   cast: 'store',
   replicas: 3,
   takesNoPlan: true,
@@ -31,9 +31,9 @@ export const election: Scenario = {
         if (view.role === 'preCandidate' || view.role === 'candidate') explore?.()
       })
       kill(old)
-      await until('another leader', async () => [...members.views.values()].some((view) => view.role === 'leader' && view.term > term))
-      await until('a write after the election', async () => (await write('after')) > 0)
-      await until('all know it', async () => new Set([...members.views.values()].map(({ stateHash }) => stateHash)).size === 1)
+      await until('a new leader is elected', async () => [...members.views.values()].some((view) => view.role === 'leader' && view.term > term))
+      await until('a write succeeds after the election', async () => (await write('after')) > 0)
+      await until('all replicas have caught up', async () => new Set([...members.views.values()].map(({ stateHash }) => stateHash)).size === 1)
     }
     await Promise.race([played(), members.broken])
     mustHold(members.violations)

@@ -95,7 +95,7 @@ async function rest({ context: { clock } }: Stagehand, monitor: Monitor, lastCha
     if (clock.monotonic() > deadline) {
       // An invariant says better what does not end.
       mustHold(monitor.violations)
-      throw new CodedError('Violated', `the cluster does not come to rest: it still writes ${restWithinMs / 1000} s after the faults`)
+      throw new CodedError('Violated', `the cluster did not become idle: it is still writing ${restWithinMs / 1000} s after the faults ended`)
     }
     await sleep(clock, lookEveryMs)
   }

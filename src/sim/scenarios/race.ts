@@ -33,10 +33,10 @@ const own: OwnScenario = {
   async play({ client, until }) {
     const get = () => client.get(configMaps, 'number', { namespace })
     await until(
-      'there is a number',
+      'the counter exists',
       async () => ((await get().catch(() => undefined)) ?? (await client.create(configMaps, number))) !== undefined,
     )
-    await until('both have added', async () => {
+    await until('both controllers have incremented the counter', async () => {
       const { data } = await get()
       return adders.every((name) => data?.[name] !== undefined)
     })
@@ -46,12 +46,12 @@ const own: OwnScenario = {
       .filter(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === 'number')
       .flatMap((object) => {
         const value = (object as unknown as ConfigMap).data?.['value']
-        return value === '2' ? [] : [`two have added one to the number, and it is ${value}`]
+        return value === '2' ? [] : [`the counter is ${value} after two increments`]
       }),
 }
 
 export const race: Scenario = {
   ...ownScenario(own, 'race'),
   name: 'race',
-  description: 'two controllers add to one number; small enough for all orders (--strategy exhaustive)',
+  description: 'two controllers increment one counter; supports --strategy exhaustive',
 }

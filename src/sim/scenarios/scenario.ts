@@ -67,5 +67,5 @@ export function mustHold(violations: readonly Violation[]): void {
 /** Rejects when the plan's run failed. One that never came about proves nothing, but breaks nothing either. */
 export function mustPass({ verdict }: ChaosResult): void {
   if (verdict.outcome === 'failed' || verdict.outcome === 'aborted')
-    throw new CodedError('Violated', `the plan's run ${verdict.outcome}: ${verdict.reasons.join('; ')}`)
+    throw new CodedError('Violated', `chaos plan ${verdict.outcome}: ${verdict.reasons.join('; ')}`)
 }

@@ -38,7 +38,7 @@ const kinds: readonly FaultType[] = ['hang', 'restart-storm', 'clog', 'partition
 
 export const store: Scenario = {
   name: 'store',
-  description: 'clients of the store alone in trouble drawn from the seed: linearizability, watch guarantees, Raft',
+  description: 'runs store clients under random faults; checks linearizability, watch guarantees and Raft invariants',
   cast: 'store',
   world: storeOf,
   async play(hand, { seed, plan: given, draw = randomPlan, onPlan, onResult, onJudged }) {
@@ -95,7 +95,7 @@ async function recovered({ context, replicas }: Stagehand, { leader, views }: Me
       ]).then(() => undefined, messageOf)
       if (failure === undefined) break
       if (context.clock.monotonic() > deadline)
-        throw new CodedError('Violated', `Recovers: ${name} does not answer ${recoveryMs} ms after all faults: ${failure}`)
+        throw new CodedError('Violated', `Recovers: ${name} is not responding ${recoveryMs} ms after the faults ended: ${failure}`)
       await sleep(context.clock, 50)
     }
 }

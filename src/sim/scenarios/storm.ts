@@ -48,7 +48,7 @@ const batch: Job = {
 
 export const storm: Scenario = {
   name: 'storm',
-  description: 'a Deployment, a Job and a Service at work under faults drawn from the seed, and all invariants',
+  description: 'runs a Deployment, a Job and a Service under random faults; checks the Kubernetes invariants',
   cast: 'cluster',
   directed: true,
   play: (hand, options) => playJudged(hand, options, { work, converged, faultsMs, workload: { writers: 1, everyMs: 100 } }),
@@ -64,19 +64,19 @@ async function work({ client, context, until }: Stagehand): Promise<void> {
     until(what, async () => (await client.patch(deployments, 'web', 'strategic', patch, { namespace })) !== undefined)
 
   await made(
-    'the Deployment is made',
+    'the Deployment is created',
     () => client.create(deployments, web),
     () => client.get(deployments, 'web', { namespace }),
   )
   await made(
-    'the Service is made',
+    'the Service is created',
     () => client.create(services, service),
     () => client.get(services, 'web', { namespace }),
   )
   await pause()
   await patched('the Deployment is scaled', { spec: { replicas: 5 } })
   await made(
-    'the Job is made',
+    'the Job is created',
     () => client.create(jobs, batch),
     () => client.get(jobs, 'batch', { namespace }),
   )

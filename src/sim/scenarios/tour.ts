@@ -33,7 +33,7 @@ const quietMs = 5_000
 
 export const tour: Scenario = {
   name: 'tour',
-  description: 'one of everything that is promised of a cluster, a crash of a kubelet and of a controller, and all invariants',
+  description: 'exercises every Kubernetes invariant while a kubelet and a controller crash',
   cast: 'cluster',
   // One replica: the store is not what this is about.
   world: () => ({ nodes: nodeNames.length, replicas: 1 }),
@@ -94,9 +94,9 @@ async function walk(hand: Stagehand, observe: Observe, { mutants, crashes }: Wal
     observe({ type: 'FAULT', id: actor, phase: 'end', timeMs })
   }
   // Whoever makes a Pod by hand has to wait for the account that it runs as.
-  await until('the service account is there', async () => (await client.get(serviceAccounts, 'default', { namespace })) !== undefined)
+  await until('the service account exists', async () => (await client.get(serviceAccounts, 'default', { namespace })) !== undefined)
   await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: shortLived } })
-  await until('the Deployments are made', async () => {
+  await until('the Deployments are created', async () => {
     for (const one of [deployment('web', namespace, 3, 'busybox:1'), deployment('gone', shortLived, 1, 'busybox:1')])
       await client
         .get(deployments, one.metadata.name, { namespace: one.metadata.namespace ?? '' })

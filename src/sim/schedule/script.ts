@@ -39,7 +39,7 @@ export function parseDeviations(text: string): Deviation[] {
   if (text === '') return []
   return text.split(',').map((one) => {
     const match = /^(\d+)\.(\d+)$/.exec(one)
-    if (!match) throw new CodedError('InvalidOption', `Cannot read the schedule at "${one}": a step and a choice, as in 12.1`)
+    if (!match) throw new CodedError('InvalidOption', `Invalid schedule entry "${one}": expected STEP.CHOICE, such as 12.1`)
     return [Number(match[1]), Number(match[2])]
   })
 }

@@ -42,7 +42,7 @@ export function scheduleOf(name: string, seed: string, steps: number = usualStep
   if (kind === 'fair-pct' && wellFormed)
     return { windowMs, strategy: createPct(random, { depth: number, changesWithin: steps / 2, until: steps / 2 }) }
   if (kind === 'delay' && wellFormed) return { windowMs, strategy: createDelays(random, number, steps) }
-  throw new CodedError('InvalidOption', `Cannot schedule by "${name}": there are ${strategyNames.join(', ')}`, {
+  throw new CodedError('InvalidOption', `Unknown strategy "${name}"; available strategies: ${strategyNames.join(', ')}`, {
     details: { option: 'strategy' },
   })
 }

@@ -21,21 +21,21 @@ export type Command =
 
 /** How each is written, and what it does: the text of `help`. */
 export const usages: Readonly<Record<Command['type'], readonly [usage: string, about: string]>> = {
-  list: ['list', 'what may happen next, numbered'],
-  step: ['step [N]', 'let one thing happen, or N; an empty line does the same as "step"'],
-  choose: ['choose K', 'let number K of the list happen next'],
-  back: ['back [N]', 'go back by one happening, or N'],
-  'run-to': ['run-to TARGET', 'go on to an event (1200), a time (350ms, 2s), "violation", "end", words, or /expression/'],
-  fork: ['fork NAME', 'keep this place and go on in a branch of that name'],
-  switch: ['switch NAME', 'go to where that branch was left'],
-  forks: ['forks', 'the branches'],
-  state: ['state ACTOR', 'what an actor shows of itself, its mailbox and what it waits for'],
-  actors: ['actors', 'who lives now'],
-  object: ['object KIND NAME [NAMESPACE]', 'an object of the API, asked for in a copy of this world'],
-  trace: ['trace FILE', 'write the trace so far: .ndjson, .html, .json (Perfetto), .shiviz, .mmd or .txt'],
-  where: ['where', 'this place, and the line that plays the run by these decisions'],
-  help: ['help', 'this'],
-  quit: ['quit', 'end'],
+  list: ['list', 'List the events that can run next'],
+  step: ['step [N]', 'Run the next event, or N events (an empty line also steps)'],
+  choose: ['choose K', 'Run event K of the list next'],
+  back: ['back [N]', 'Undo the last event, or N events'],
+  'run-to': ['run-to TARGET', 'Run to an event number (1200), a time (350ms, 2s), "violation", "end", matching text or /regex/'],
+  fork: ['fork NAME', 'Save this position and continue in a new branch'],
+  switch: ['switch NAME', 'Switch to another branch'],
+  forks: ['forks', 'List the branches'],
+  state: ['state ACTOR', 'Show an actor\'s state, mailbox and pending calls'],
+  actors: ['actors', 'List the running actors'],
+  object: ['object KIND NAME [NAMESPACE]', 'Show an API object without affecting the run'],
+  trace: ['trace FILE', 'Save the trace so far: .ndjson, .html, .json (Perfetto), .shiviz, .mmd or .txt'],
+  where: ['where', 'Show the current position and the command that replays it'],
+  help: ['help', 'Show this list'],
+  quit: ['quit', 'Exit'],
 }
 
 /** Steps that one command takes at most: a longer way is run-to's. */
@@ -45,7 +45,7 @@ const countMax = 10_000
 export function parseCommand(line: string): Command {
   const [word = '', ...rest] = line.trim().split(/\s+/)
   const type = (word === '' ? 'step' : word) as Command['type']
-  if (!Object.hasOwn(usages, type)) throw bad(`there is no command "${word}"; "help" lists them`)
+  if (!Object.hasOwn(usages, type)) throw bad(`unknown name "${word}"; type "help" for a list`)
   const only = (): string => {
     const [one, ...more] = rest
     if (one === undefined || more.length > 0) throw misused(type)
@@ -86,16 +86,16 @@ export function parseCommand(line: string): Command {
 function wholeNumber(text: string, min: number, type: Command['type']): number {
   const number = Number(text)
   if (!/^\d+$/.test(text) || number < min || number > countMax)
-    throw bad(`${type} takes a whole number from ${min} to ${countMax}, not "${text}"`)
+    throw bad(`${type} takes an integer from ${min} to ${countMax}, got "${text}"`)
   return number
 }
 
 function misused(type: Command['type']): CodedError {
-  return bad(`it is written: ${usages[type][0]}`)
+  return bad(`expected ${usages[type][0]}`)
 }
 
 function bad(why: string): CodedError {
-  return new CodedError('BadCommand', `Cannot do that: ${why}`)
+  return new CodedError('BadCommand', `Invalid command: ${why}`)
 }
 
 /** What came of a command; plain data. */

@@ -20,8 +20,8 @@ export function happeningOf({ label, actor, at, frame }: Candidate, number: numb
   const of = (type: Happening['type'], text: string): Happening => ({ number, type, actor, at, text })
   if (frame) return of('message', `${label.replace(/ frame$/, '')}: ${words(frame)}`)
   if (label.endsWith(' close')) return of('close', `${label.replace(/ close$/, '')}: the link closes`)
-  if (label.endsWith(' turn')) return of('turn', `${actor} takes a turn: its mailbox, or what it put off`)
-  if (label === 'timer' || label.endsWith(' timer')) return of('timer', actor === '' ? 'a timer of the stage' : `a timer of ${actor}`)
+  if (label.endsWith(' turn')) return of('turn', `${actor} processes its mailbox or deferred work`)
+  if (label === 'timer' || label.endsWith(' timer')) return of('timer', actor === '' ? 'simulator timer fires' : `${actor} timer fires`)
   return of('other', label)
 }
 

@@ -30,7 +30,7 @@ export async function stateOf(session: Session, name: string): Promise<ActorStat
   const actor = host.living().find(({ address }) => address.name === name)
   if (!actor) {
     const names = host.living().map(({ address }) => address.name)
-    throw new CodedError('NoSuchActor', `Cannot look at "${name}": those that live now are ${names.join(', ') || 'none'}`)
+    throw new CodedError('NoSuchActor', `Actor "${name}" is not running; running actors: ${names.join(', ') || 'none'}`)
   }
   const { role, incarnation } = actor.address
   const { mailbox, handled, waitingFor, deadLetters } = await actor.health()
@@ -63,9 +63,9 @@ export async function readObject(
   const session = await copy()
   try {
     const hand = session.world.hand()
-    if (!hand) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the cast is not on stage yet`)
+    if (!hand) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the cluster has not started yet`)
     if (!hand.context.running().some(({ role }) => role === 'apiserver'))
-      throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": no API server runs now`)
+      throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": no API server is running`)
     const reading = async () => {
       const { resources } = await discover(hand.client)
       const wanted = kind.toLowerCase()
@@ -79,7 +79,7 @@ export async function readObject(
       (error) => (answer = { error }),
     )
     await session.world.timeline.run(() => answer !== undefined, { virtualMs: answerMs })
-    if (!answer) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the API server did not answer within ${answerMs} ms`)
+    if (!answer) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": the API server did not respond within ${answerMs} ms`)
     const { object, error } = answer
     if (error instanceof CodedError) throw error
     if (error) throw new CodedError('NoSuchObject', `Cannot read ${kind} "${name}": ${messageOf(error)}`, { cause: error })

@@ -147,7 +147,7 @@ export async function createStepper(run: Steppable, { schedule = '' }: { readonl
       return since(length, one ? [one] : [])
     },
     async back(count = 1) {
-      if (session.events === 0) throw new CodedError('NothingBefore', 'Cannot go back: nothing has happened yet')
+      if (session.events === 0) throw new CodedError('NothingBefore', 'Cannot go back: already at the start of the run')
       return goTo(script, Math.max(0, session.events - count))
     },
     async runTo(target) {
@@ -160,7 +160,7 @@ export async function createStepper(run: Steppable, { schedule = '' }: { readonl
       return { ...(await goTo(script, events)), found }
     },
     fork(name) {
-      if (name === branch || left.has(name)) throw new CodedError('BranchExists', `Cannot fork "${name}": there is a branch of this name`)
+      if (name === branch || left.has(name)) throw new CodedError('BranchExists', `Cannot fork "${name}": the branch already exists`)
       left.set(branch, { script: [...script], events: session.events })
       branch = name
       return where()
@@ -168,7 +168,7 @@ export async function createStepper(run: Steppable, { schedule = '' }: { readonl
     async switchTo(name) {
       const other = left.get(name)
       if (name === branch) return since(session.records.length, [])
-      if (!other) throw new CodedError('NoSuchBranch', `Cannot switch to "${name}": there are ${[branch, ...left.keys()].join(', ')}`)
+      if (!other) throw new CodedError('NoSuchBranch', `Unknown branch "${name}"; available branches: ${[branch, ...left.keys()].join(', ')}`)
       const own = { script: [...script], events: session.events }
       await goTo(other.script, other.events)
       left.set(branch, own)
@@ -200,7 +200,7 @@ function scripted(script: readonly Deviation[], decision: number, candidates: nu
 }
 
 function noSuchChoice(number: number, candidates: number): CodedError {
-  const there = candidates === 0 ? 'the run is over' : candidates === 1 ? 'there is 0 only' : `there are 0 to ${candidates - 1}`
+  const there = candidates === 0 ? 'the run has ended' : candidates === 1 ? 'the only choice is 0' : `the choices are 0 to ${candidates - 1}`
   return new CodedError('NoSuchChoice', `Cannot choose ${number}: ${there}`)
 }
 

@@ -19,7 +19,7 @@ const perUnit: Readonly<Record<string, number>> = { us: 0.001, ms: 1, s: 1_000, 
 
 /** `1200`, `350ms`, `2s`, `violation`, `end`, `/regular expression/`, or words. Throws 'BadCommand'. */
 export function parseTarget(text: string): Target {
-  if (text === '') throw new CodedError('BadCommand', 'Cannot run to nothing: say an event\'s number, a time, "violation", "end", or words')
+  if (text === '') throw new CodedError('BadCommand', 'run-to needs a target: an event number, a time, "violation", "end" or text to match')
   if (text === 'violation' || text === 'end') return { type: text }
   if (/^\d+$/.test(text)) return { type: 'event', number: Number(text) }
   const time = /^(\d+(?:\.\d+)?)(us|ms|s|m)$/.exec(text)
@@ -28,7 +28,7 @@ export function parseTarget(text: string): Target {
   try {
     return { type: 'pattern', pattern: new RegExp(expression ?? text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'), 'i') }
   } catch {
-    throw new CodedError('BadCommand', `Cannot run to ${text}: it is no regular expression`)
+    throw new CodedError('BadCommand', `Cannot run to ${text}: invalid regular expression`)
   }
 }
 
@@ -36,10 +36,10 @@ export function parseTarget(text: string): Target {
 export function matcherOf(target: Target, session: Session): (label: string) => boolean {
   switch (target.type) {
     case 'event':
-      if (target.number <= session.events) throw behind(`event ${target.number}`, `${session.events} events happened; "back" goes there`)
+      if (target.number <= session.events) throw behind(`event ${target.number}`, `already at event ${session.events}; use "back"`)
       return () => session.events >= target.number
     case 'time':
-      if (target.ms <= session.at) throw behind(`${target.ms} ms`, `it is ${session.at.toFixed(3)} ms; "back" goes there`)
+      if (target.ms <= session.at) throw behind(`${target.ms} ms`, `already at ${session.at.toFixed(3)} ms; use "back"`)
       return () => session.at >= target.ms
     case 'violation': {
       let seen = session.records.length

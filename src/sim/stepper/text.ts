@@ -14,7 +14,7 @@ export function formatAnswer(answer: Answer): string {
     case 'list':
       if (answer.over) return verdictOf(answer.over)
       return answer.candidates.length === 0
-        ? 'nothing is left to happen'
+        ? 'no pending events'
         : answer.candidates.map((one) => `${String(one.number).padStart(3)}  ${happening(one)}`).join('\n')
     case 'moved':
       return moved(answer)
@@ -25,13 +25,13 @@ export function formatAnswer(answer: Answer): string {
         .map(({ name, events, schedule, current }) => `${current ? '*' : ' '} ${name}  event ${events}  schedule '${schedule}'`)
         .join('\n')
     case 'actors':
-      return answer.names.length === 0 ? 'nobody lives yet' : answer.names.join('\n')
+      return answer.names.length === 0 ? 'no actors are running' : answer.names.join('\n')
     case 'state':
       return state(answer.actor)
     case 'object':
       return JSON.stringify(answer.object, undefined, 2)
     case 'trace':
-      return `${answer.events} records to ${answer.file}`
+      return `wrote ${answer.events} records to ${answer.file}`
     case 'help':
       return Object.values(usages)
         .map(([usage, about]) => `${usage.padEnd(30)} ${about}`)
@@ -50,9 +50,9 @@ function happening({ at, text }: Happening): string {
 function moved({ happened, records, place, found }: Move): string {
   const left = records.length - recordsShownMax
   return [
-    ...(found === false ? ['it does not happen from here to the end of the run'] : []),
+    ...(found === false ? ['no match in the rest of the run'] : []),
     ...happened.slice(-recordsShownMax).map(happening),
-    ...(left > 0 ? [`  ... and before that, ${left} records that "trace" has`] : []),
+    ...(left > 0 ? [`  ... ${left} earlier records omitted; use "trace" to save them all`] : []),
     ...records.slice(-recordsShownMax).map((record) => `  ${line(record)}`),
     ...(place.over ? [verdictOf(place.over)] : []),
     head(place),
@@ -66,7 +66,7 @@ function line(record: TraceRecord): string {
 }
 
 function verdictOf({ ok, message }: NonNullable<Place['over']>): string {
-  return ok ? 'the run is over: all that was promised held' : `the run is over, and failed: ${message}`
+  return ok ? 'the run passed' : `the run failed: ${message}`
 }
 
 function head({ branch, events, at }: Place): string {
@@ -78,7 +78,7 @@ function where(place: Place): string {
   return [
     head(place),
     ...(over ? [verdictOf(over)] : []),
-    `schedule so far: '${schedule}'${ahead === '' ? '' : `, and ahead: '${ahead}'`}`,
+    `schedule so far: '${schedule}'${ahead === '' ? '' : `, remaining: '${ahead}'`}`,
     `replay: ${replay}`,
   ].join('\n')
 }
@@ -91,10 +91,10 @@ function state({ name, role, incarnation, mailbox, handled, waitingFor, longWait
   return [
     `${role}/${name}#${incarnation}`,
     `mailbox      ${mailbox} waiting, ${handled} handled`,
-    `waits for    ${counts(waitingFor)}`,
+    `waiting for  ${counts(waitingFor)}`,
     ...longWaits.map(({ callee, method, ageMs }) => `             ${method} of ${callee} for ${Math.round(ageMs)} ms`),
     `dead letters ${counts(deadLetters)}`,
     ...next.map((one) => `next         ${one.number}: ${happening(one)}`),
-    ...(shows === null ? ['it shows nothing more'] : [JSON.stringify(shows, undefined, 2)]),
+    ...(shows === null ? ['the actor exposes no other state'] : [JSON.stringify(shows, undefined, 2)]),
   ].join('\n')
 }

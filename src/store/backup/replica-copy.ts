@@ -47,7 +47,7 @@ export async function readReplica(disk: Disk, replicas: number): Promise<Replica
     if (record.type === 'entry') index = record.entry.index
     else if (record.type === 'clock') times.push({ timeMs: record.timeMs, index })
   })
-  if (log.starts === 1) throw new CodedError('LogMissing', 'Cannot read the log: there is none')
+  if (log.starts === 1) throw new CodedError('LogMissing', 'Cannot read the log: no log files found')
   const last = log.entries.at(-1)
   const founders = confState(Array.from({ length: replicas }, (_, i) => i + 1))
   return { disk, log, founders, times, lastIndex: last?.index ?? log.snapshot?.index ?? 0, lastTerm: last?.term ?? log.snapshot?.term ?? 0 }
@@ -66,7 +66,7 @@ export async function replay({ disk, log, founders, times }: ReplicaCopy, { revi
   const base = snapshot?.index ?? 0
   const begins = times.find(({ index }) => index >= base)?.timeMs
   if (end < base)
-    throw new CodedError('TooEarly', `Cannot go back to ${isoTime(timeMs ?? 0)}: the log goes back to ${isoTime(begins ?? 0)}`, {
+    throw new CodedError('TooEarly', `Cannot restore to ${isoTime(timeMs ?? 0)}: the log starts at ${isoTime(begins ?? 0)}`, {
       details: { beginsMs: begins },
     })
   const state = snapshot ? await loadSnapshotFile(disk, snapshot) : new StoreState()

@@ -87,7 +87,7 @@ function createFile(name: string, { handle, durable, closed }: Handles, initialS
         }),
     }),
     reserve: (to) =>
-      coded(`make room in "${name}"`, async () => {
+      coded(`preallocate space in "${name}"`, async () => {
         if (to <= end) return
         await writeAll(handle, zeros(to - end), end)
         // Else each write into it would have to make a part of it durable first.

@@ -19,23 +19,23 @@ export function checkTxn(params: NestedTxn): void {
 export function checkRange(params: RangeParams): void {
   checkKeys(params)
   const { revision = 0, limit = 0 } = params
-  if (!isCount(revision)) throw invalid(`revision must be an integer from 0: "${revision}"`)
-  if (!isCount(limit)) throw invalid(`limit must be an integer from 0: "${limit}"`)
+  if (!isCount(revision)) throw invalid(`revision must be a non-negative integer: "${revision}"`)
+  if (!isCount(limit)) throw invalid(`limit must be a non-negative integer: "${limit}"`)
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0, sort } = params
   for (const one of [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision])
-    if (!isCount(one)) throw invalid(`a revision must be an integer from 0: "${one}"`)
+    if (!isCount(one)) throw invalid(`a revision must be a non-negative integer: "${one}"`)
   if (sort && !['key', 'version', 'createRevision', 'modRevision', 'value'].includes(sort.by))
     throw invalid('etcdserver: invalid sort option')
 }
 
 /** Throws code 'InvalidRequest' unless `key` and `end` are keys. */
 export function checkKeys({ key, end }: Range): void {
-  if (typeof key !== 'string' || (end !== undefined && typeof end !== 'string')) throw invalid('key and end must be texts')
+  if (typeof key !== 'string' || (end !== undefined && typeof end !== 'string')) throw invalid('key and end must be strings')
   if (key === '') throw invalid('etcdserver: key is not provided')
   if (!isWellFormed(key)) throw invalid('key is not valid UTF-8')
   if (end !== undefined && !isWellFormed(end)) throw invalid('end is not valid UTF-8')
   if (key.length > bounds.keyBytesMax || (end?.length ?? 0) > bounds.keyBytesMax)
-    throw invalid(`a key has at most ${bounds.keyBytesMax} bytes`)
+    throw invalid(`a key must be at most ${bounds.keyBytesMax} bytes`)
 }
 
 /** Operations and compares count for every level: what is left for the transactions in it is less (etcd checkTxnRequest). */
@@ -55,10 +55,10 @@ function checkCompare(one: RangeCompare): void {
   checkKeys(one)
   if (!['=', '!=', '<', '>'].includes(one.is)) throw invalid(`unknown comparison "${one.is}"`)
   if (one.target === 'value') {
-    if (!(one.value instanceof Uint8Array)) throw invalid('a value is compared with bytes')
+    if (!(one.value instanceof Uint8Array)) throw invalid('a value must be compared with bytes')
   } else if (!['version', 'createRevision', 'modRevision', 'lease'].includes(one.target))
     throw invalid(`unknown comparison target "${one.target}"`)
-  else if (!isCount(one.value)) throw invalid(`${one.target} is compared with an integer from 0`)
+  else if (!isCount(one.value)) throw invalid(`${one.target} must be compared with a non-negative integer`)
 }
 
 function checkOperation(operation: Exclude<NestedOperation, { type: 'txn' }>): void {
@@ -77,8 +77,8 @@ function checkOperation(operation: Exclude<NestedOperation, { type: 'txn' }>): v
 /** Throws code 'InvalidRequest' unless the put is well formed. */
 function checkPut({ key, value, lease = 0, ignoreValue, ignoreLease }: PutParams): void {
   checkKeys({ key })
-  if (!(value instanceof Uint8Array)) throw invalid('a value is bytes')
-  if (!isCount(lease)) throw invalid('a lease is an integer from 0')
+  if (!(value instanceof Uint8Array)) throw invalid('a value must be bytes')
+  if (!isCount(lease)) throw invalid('a lease id must be a non-negative integer')
   if (ignoreValue && value.length > 0) throw invalid('etcdserver: value is provided')
   if (ignoreLease && lease !== 0) throw invalid('etcdserver: lease is provided')
 }

@@ -113,7 +113,7 @@ export function createKeyspaceLoader(): KeyspaceLoader {
 
   function start(reader: ByteReader): void {
     const version = reader.uint()
-    if (version !== 1 && version !== 2) throw corrupt(`its format ${version} is none of ${formatVersions.join(' and ')}`)
+    if (version !== 1 && version !== 2) throw corrupt(`format version is ${version}; supported versions: ${formatVersions.join(' and ')}`)
     target = { revision: reader.uint(), compactRevision: reader.uint() }
     keyspace = new Keyspace(Math.max(target.compactRevision, 2) - 1)
   }
@@ -122,7 +122,7 @@ export function createKeyspaceLoader(): KeyspaceLoader {
     if (target.compactRevision > 0) filled.compact(target.compactRevision)
     const [keys, hash] = [reader.uint(), reader.uint()]
     if (filled.revision !== target.revision || filled.keys !== keys || filled.hash !== hash)
-      throw corrupt(`it gives revision ${filled.revision} with ${filled.keys} keys instead of ${target.revision} with ${keys}`)
+      throw corrupt(`found revision ${filled.revision} with ${filled.keys} keys, expected revision ${target.revision} with ${keys}`)
     ended = true
   }
 
@@ -136,7 +136,7 @@ export function createKeyspaceLoader(): KeyspaceLoader {
       else if (type === blockType.writes) while (!reader.done) readWrites(keyspace, reader, slabs)
       else if (type === blockType.beside) beside = JSON.parse(reader.text())
       else if (type === blockType.end) end(keyspace, reader)
-      else throw corrupt(`it has a block of type ${type}`)
+      else throw corrupt(`unknown block type ${type}`)
     },
     get beside() {
       return beside

@@ -55,12 +55,12 @@ export function createJoining(context: Context, { settings, disk, state, reason,
   function begin(member: number): void {
     if (begun) return
     begun = true
-    context.log.info('Begins a log', { member, reason })
+    context.log.info('Creating a new log', { member, reason })
     context.spawn('begin a log', async () => {
       await putAside(disk)
       const { wal } = await openWal(disk, { replica: settings.id, member, cluster: settings.cluster })
       await wal.close()
-      startAnew(context, 'StoreJoined', `The replica begins anew as member ${member}`)
+      startAnew(context, 'StoreJoined', `Restarting the replica as member ${member}`)
     })
   }
 
@@ -82,8 +82,8 @@ export function createJoining(context: Context, { settings, disk, state, reason,
   context.clock.every(settings.electionTicks * settings.tickMs, () => {
     for (const { name } of others) ask(name)
   })
-  if (asks) context.log.warn('Has no log to go on from, and asks to be taken in', { reason })
-  else context.log.error('Stays out: this log is not to be used', { reason })
+  if (asks) context.log.warn('No usable log; requesting to join as a new member', { reason })
+  else context.log.error('Not joining the cluster: the log is incompatible', { reason })
 
   return {
     receive(from, messages) {
@@ -91,7 +91,7 @@ export function createJoining(context: Context, { settings, disk, state, reason,
       if (peer) for (const message of messages) receiveOne(peer.id, from, message)
     },
     refusal: () =>
-      new CodedError('NoLeader', `Cannot answer: this replica is not a member yet: ${reason}`, { details: { joining: true, reason } }),
+      new CodedError('NoLeader', `This replica is not a member yet: ${reason}`, { details: { joining: true, reason } }),
     inspect: () => ({ joining: true, state, reason, census: Object.fromEntries(census) }),
     close: () => disk.close(),
   }

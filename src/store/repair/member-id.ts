@@ -16,7 +16,7 @@ const startsMax = 65_536
 
 /** The member that stands at `place` from the log's `index` on; 0 for one of the first day. */
 export function memberId(place: number, index: number): number {
-  assert(Number.isInteger(place) && place >= 1 && place < places, `${place} is a place of a replica`)
+  assert(Number.isInteger(place) && place >= 1 && place < places, `${place} is a valid replica slot`)
   return index * places + place
 }
 

@@ -29,7 +29,7 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
 
   /** Asks the leader, if this replica does not lead; undefined when it does. */
   function leader() {
-    if (replica.leader === noNode) throw new CodedError('NoLeader', 'Cannot look at the members: no leader is known')
+    if (replica.leader === noNode) throw new CodedError('NoLeader', 'Cannot read the membership: no leader is known')
     return replica.leader === replica.member ? undefined : replica.peer(replica.leader)
   }
 
@@ -42,7 +42,7 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
         if (id === undefined && context.clock.monotonic() < end) return
         look.cancel()
         if (id !== undefined) resolve(id)
-        else reject(new CodedError('NoLeader', 'Cannot tell whether the members have changed: it has not come about in time'))
+        else reject(new CodedError('NoLeader', 'The membership change timed out; its outcome is unknown'))
       })
       replica.proposeMembers(change)
     })
@@ -52,22 +52,22 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
   function changeFor({ action, name }: ChangeMember['params']): Wanted {
     const place = settings.peers.find((peer) => peer.name === name)?.id
     if (place === undefined)
-      throw refused('NotFound', `there is no replica "${name}"; there are ${settings.peers.map((peer) => peer.name).join(', ')}`)
+      throw refused('NotFound', `unknown replica "${name}"; available replicas: ${settings.peers.map((peer) => peer.name).join(', ')}`)
     const { members, lastIndex } = replica.raftStatus()
     const present = memberAt(members, place)
     if (action === 'add') {
-      if (present !== undefined) throw refused('Exists', `"${name}" is a member`)
+      if (present !== undefined) throw refused('Exists', `"${name}" is already a member`)
       // It may be there under a newer id by then: a replica that begins its log anew just now is taken in once more.
       return { change: auto({ type: 'addLearner', id: memberId(place, lastIndex + 1) }), changed: (now) => memberAt(now, place) }
     }
-    if (present === undefined) throw refused('NotFound', `"${name}" is no member`)
+    if (present === undefined) throw refused('NotFound', `"${name}" is not a member`)
     if (action === 'promote') {
-      if (members.voters.includes(present)) throw refused('NotLearner', `"${name}" votes already`)
+      if (members.voters.includes(present)) throw refused('NotLearner', `"${name}" is already a voter`)
       return { change: auto({ type: 'addVoter', id: present }), changed: (now) => now.voters.find((id) => id === present) }
     }
     if (members.voters.includes(present) && members.voters.length <= 2)
-      throw refused('TooFew', `without "${name}" there would be ${members.voters.length - 1} voter, which bears no failure`)
-    if (present === replica.member) throw refused('Leads', `"${name}" leads: move the lead first`)
+      throw refused('TooFew', `removing "${name}" would leave ${members.voters.length - 1} voter; at least 2 are required`)
+    if (present === replica.member) throw refused('Leads', `"${name}" is the leader; run "troupe store move-leader" first`)
     return { change: auto({ type: 'remove', id: present }), changed: (now) => (memberIds(now).includes(present) ? undefined : present) }
   }
 
@@ -95,5 +95,5 @@ export function createMemberOperations(context: Context, settings: ReplicaSettin
 const auto = (change: ConfigChange['changes'][number]): ConfigChange => ({ transition: 'auto', changes: [change] })
 
 function refused(reason: string, why: string): CodedError {
-  return new CodedError('MemberRefused', `Cannot change the members: ${why}`, { details: { reason } })
+  return new CodedError('MemberRefused', `Cannot change the membership: ${why}`, { details: { reason } })
 }

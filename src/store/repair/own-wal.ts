@@ -20,6 +20,6 @@ export async function openOwnWal(
   if (contents === 'log') return openWal(disk, options)
   const isFirstStart = founding && context.self.incarnation === 1
   if (contents === 'empty' && (isFirstStart || peers.length === 1)) return openWal(disk, { ...options, member: id })
-  const why = contents === 'empty' ? 'its disk is empty' : 'its data was lost, or damaged and put aside'
+  const why = contents === 'empty' ? 'its disk is empty' : 'its data was lost, or was damaged and moved aside'
   throw new CodedError('LogMissing', `Cannot open the log: ${why}`, { details: { state: contents } })
 }

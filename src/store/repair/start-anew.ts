@@ -12,9 +12,9 @@ export function startAnew(context: Context, code: 'StoreJoined' | 'StoreReplaced
 
 /** Another member stands at the place of this one now, whose log counts no more (joining.ts). */
 export function giveUpPlace(context: Context, disk: Disk, member: number): void {
-  context.log.warn('Another member has this place', { member })
+  context.log.warn('This member has been replaced', { member })
   context.spawn('begin anew', async () => {
     await noteReplaced(disk)
-    startAnew(context, 'StoreReplaced', 'Another member stands at the place of this one')
+    startAnew(context, 'StoreReplaced', 'Restarting the replica: its member has been replaced')
   })
 }

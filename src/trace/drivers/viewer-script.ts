@@ -26,7 +26,7 @@ export async function readViewerScript(): Promise<string> {
       .replace(/^export \{([^}]*)\};$/m, (_, exported: string) => `return {${exported.replace(/(\w+) as (\w+)/g, '$2: $1')}}`)
       .replace(/^\/\/# sourceMappingURL=.*$/m, '')
     if (/^(import|export)\b/m.test(body))
-      throw new CodedError('ViewerBroken', `Cannot make the viewer: ${url.pathname} imports or exports in another way`)
+      throw new CodedError('ViewerBroken', `Cannot bundle the viewer: ${url.pathname} uses an unsupported form of import or export`)
     parts.push(`const ${name} = (() => {\n${imports.join('\n')}\n${body.trim()}\n})()`)
     return name
   }

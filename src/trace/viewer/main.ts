@@ -49,12 +49,12 @@ function showStatus({ arrows, arrowsInSight }: Drawn): void {
   const parts = [
     `${rows.length.toLocaleString('en')} of ${run.records.length.toLocaleString('en')} events`,
     `from ${first.toFixed(3)} ms`,
-    axis === 'order' ? 'one row an event' : 'to scale',
+    axis === 'order' ? 'one row per event' : 'to scale',
     arrows < arrowsInSight
-      ? `${arrows.toLocaleString('en')} of ${arrowsInSight.toLocaleString('en')} arrows in sight are drawn: zoom in for all`
+      ? `showing ${arrows.toLocaleString('en')} of ${arrowsInSight.toLocaleString('en')} arrows: zoom in to see all`
       : '',
-    filter.request ? `following request ${filter.request} (Esc ends)` : '',
-    filter.object ? `following ${filter.object} (Esc ends)` : '',
+    filter.request ? `following request ${filter.request} (Esc to stop)` : '',
+    filter.object ? `following ${filter.object} (Esc to stop)` : '',
     models.length > 1 ? `run ${shown === 0 ? 'A' : 'B'} of two` : '',
   ]
   element('status').textContent = parts.filter((part) => part !== '').join('  ·  ')
@@ -269,8 +269,8 @@ function compare(): void {
   const banner = element('banner')
   banner.hidden = false
   element('swap').hidden = false
-  if (!divergence) return banner.replaceChildren('Both runs are the same, record for record.')
-  banner.replaceChildren(button('Show', 'Where the runs part (d)', toDivergence), make('pre', {}, formatDivergence(divergence)))
+  if (!divergence) return banner.replaceChildren('The two runs are identical.')
+  banner.replaceChildren(button('Show', 'First difference (d)', toDivergence), make('pre', {}, formatDivergence(divergence)))
   toDivergence()
 }
 

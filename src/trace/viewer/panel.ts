@@ -23,17 +23,17 @@ export function showDetails(model: Model, actions: PanelActions): void {
   const buttons: Element[] = []
   if (partner >= 0)
     buttons.push(
-      button(record.kind === 'sent' ? 'Where it arrives →' : '← Where it was sent', 'Arrow keys do it too', () => actions.select(partner)),
+      button(record.kind === 'sent' ? 'Go to receiver →' : '← Go to sender', 'Shortcut: left and right arrow keys', () => actions.select(partner)),
     )
   const { request } = record
   if (request)
     buttons.push(
-      button('Follow request', 'Its whole way: who asked first, and all that was asked for it (r)', () => actions.follow({ request })),
+      button('Follow request', 'Show the original request and every call made for it (r)', () => actions.follow({ request })),
     )
   for (const object of record.objects?.slice(0, 4) ?? [])
-    buttons.push(button(`Follow ${object}`, 'Only what names it (o)', () => actions.follow({ object })))
+    buttons.push(button(`Follow ${object}`, 'Show only events for this object (o)', () => actions.follow({ object })))
   const fate =
-    record.kind === 'sent' && partner < 0 ? 'Not handled in this run: its receiver died first, refused it, or the run ended.' : ''
+    record.kind === 'sent' && partner < 0 ? 'Never handled: the receiver crashed or rejected it, or the run ended first.' : ''
   place.replaceChildren(
     make('h2', {}, titleOf(record)),
     make('p', {}, isMessage(record) ? (record.detail ?? '') : ''),
@@ -51,8 +51,8 @@ function overview({ run, rows }: Model): Element[] {
   const count = (kind: string) => records.filter((record) => record.kind === kind).length
   const fact = (name: string, value: string) => [make('dt', {}, name), make('dd', {}, value)]
   return [
-    make('h2', {}, `${records.length.toLocaleString('en')} events of ${actors.length} actors`),
-    make('p', {}, 'Click an event, or walk with the arrow keys. Press ? for all keys.'),
+    make('h2', {}, `${records.length.toLocaleString('en')} events from ${actors.length} actors`),
+    make('p', {}, 'Click an event or use the arrow keys. Press ? for keyboard shortcuts.'),
     make(
       'dl',
       {},
@@ -74,12 +74,12 @@ function facts({ run, spans }: Model, i: number, record: TraceRecord, partner: n
     ['Event', `${run.indexOf[i]} of the actor, ${i + 1} of the run`],
     ['Time', `${record.at.toFixed(3)} ms`],
     [record.kind === 'sent' ? 'To' : 'From', record.peer],
-    ['On its way', travel],
+    ['Transit time', travel],
     ['Type', record.type],
     ['Method', record.method],
     ['Id', record.id === undefined ? undefined : String(record.id)],
     ['Request', record.request],
-    ['For', record.request === undefined ? undefined : spans.get(record.request)?.parent?.name],
+    ['Parent', record.request === undefined ? undefined : spans.get(record.request)?.parent?.name],
     ['Span', record.span],
     ['Objects', record.objects?.join(', ')],
   ]
@@ -107,7 +107,7 @@ function showTypes({ run, filter }: Model, actions: PanelActions): void {
   const counts = new Map<string, number>()
   for (const record of run.records) counts.set(topicOf(record), (counts.get(topicOf(record)) ?? 0) + 1)
   const chips = [...counts].map(([type, count]) => {
-    const chip = button(`${type === 'life' ? 'starts, ends, faults' : type} ${count.toLocaleString('en')}`, `Show or hide ${type}`, () => {
+    const chip = button(`${type === 'life' ? 'lifecycle and faults' : type} ${count.toLocaleString('en')}`, `Show or hide ${type}`, () => {
       if (!filter.hiddenTypes.delete(type)) filter.hiddenTypes.add(type)
       chip.setAttribute('aria-pressed', String(!filter.hiddenTypes.has(type)))
       actions.filtered()
