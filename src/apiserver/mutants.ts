@@ -7,7 +7,7 @@
 export const apiServerMutants = {
   'conflict-check-left-out': 'updates skip the resourceVersion check and overwrite concurrent writes',
   'delete-preconditions-ignored': 'deletes ignore their uid and resourceVersion preconditions',
-  'deletion-taken-back': 'an update clears an object\'s deletionTimestamp',
+  'deletion-taken-back': "an update clears an object's deletionTimestamp",
   'status-raises-generation': 'a status change increments generation',
   'finalizers-not-awaited': 'an object with finalizers is deleted at once',
   'binding-overwrites': 'a pod that is bound can be bound again, to another node',

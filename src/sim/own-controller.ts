@@ -117,7 +117,10 @@ const idOf = ({ group, version, resource }: ResourceType): string => `${resource
 function createReader(name: string, informers: ReadonlyMap<string, Informer<ApiObject>>): CachedReader {
   const cacheOf = (resource: ResourceType) => {
     const informer = informers.get(idOf(resource))
-    if (!informer) throw new Error(`Cannot read ${resource.resource} from the cache: add the resource to \`watches\`, \`owns\` or \`reads\` of controller "${name}"`)
+    if (!informer)
+      throw new Error(
+        `Cannot read ${resource.resource} from the cache: add the resource to \`watches\`, \`owns\` or \`reads\` of controller "${name}"`,
+      )
     return informer.cache
   }
   return {

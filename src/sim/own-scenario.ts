@@ -71,7 +71,7 @@ export function ownScenario(value: unknown, where = 'the scenario'): Scenario {
 function atTheEnd(judge: (objects: readonly KubeObject[]) => readonly string[]): Invariant {
   return {
     name: 'Finally',
-    description: 'The scenario\'s `finally` check passes.',
+    description: "The scenario's `finally` check passes.",
     source: 'the scenario',
     begin: () => ({ finish: (world) => judge(world.everything()).map((message) => ({ objects: ['final state'], message })) }),
   }
@@ -94,12 +94,15 @@ function check(value: unknown, where: string): OwnScenario {
   if (scenario['finally'] !== undefined && typeof scenario['finally'] !== 'function') refuse('finally must be a function')
   for (const [name, controller] of Object.entries((scenario['controllers'] ?? {}) as Record<string, Partial<OwnController> | null>)) {
     const at = `controllers["${name}"]`
-    if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name) || name === 'cluster') refuse(`${at}: the name must consist of a-z, 0-9 and inner hyphens, and cannot be "cluster"`)
+    if (!/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name) || name === 'cluster')
+      refuse(`${at}: the name must consist of a-z, 0-9 and inner hyphens, and cannot be "cluster"`)
     if (typeof controller !== 'object' || controller === null || typeof controller.reconcile !== 'function')
       return refuse(`${at} must have a function \`reconcile(client, request, cache)\``)
     const all = [controller.watches, ...(controller.owns ?? []), ...(controller.reads ?? [])]
     if (!all.every((one) => typeof one?.resource === 'string' && typeof one.version === 'string'))
-      refuse(`${at} must set \`watches\`, and any \`owns\` or \`reads\`, to resource types such as resourceType('v1', 'configmaps', 'ConfigMap')`)
+      refuse(
+        `${at} must set \`watches\`, and any \`owns\` or \`reads\`, to resource types such as resourceType('v1', 'configmaps', 'ConfigMap')`,
+      )
   }
   return value as OwnScenario
 }

@@ -140,7 +140,9 @@ export function pointOf(strategy: string | undefined): number | undefined {
   const found = /^directed:(\d+)$/.exec(strategy ?? '')
   if (found) return Number(found[1])
   if (strategy === 'directed' || strategy === 'exhaustive')
-    throw new CodedError('InvalidOption', `Strategy "${strategy}" produces several runs and cannot be used for a single run`, { details: { option: 'strategy' } })
+    throw new CodedError('InvalidOption', `Strategy "${strategy}" produces several runs and cannot be used for a single run`, {
+      details: { option: 'strategy' },
+    })
   return undefined
 }
 

@@ -13,7 +13,7 @@ export const storeMutants = {
   'hard-state-forgotten': 'the persisted term and vote are not loaded on startup',
   'entries-share-a-buffer': 'all entries in a received message get the data of the last one',
   'applies-before-commit': 'entries are applied when they are received, committed or not',
-  'applied-falls-to-snapshot': 'taking a snapshot resets the applied index to the snapshot\'s index',
+  'applied-falls-to-snapshot': "taking a snapshot resets the applied index to the snapshot's index",
   'watch-end-included': 'a range watch includes its exclusive end key',
   'watch-backlog-reversed': 'a watch that catches up sends the newest revision first',
   'watch-starts-early': 'a watch starts one revision too early',

@@ -28,7 +28,7 @@ export const aba: Lesson = {
   question: 'The comparison and the write are atomic, and the comparison succeeds. Why is the result wrong?',
   hints: ['run-to txn', 'run-to call push', 'run-to violation', 'back 1', 'list'],
   repair:
-    'Compare modRevision, the revision of the key\'s last write. It increases with every write and never repeats. Kubernetes exposes it as resourceVersion.',
+    "Compare modRevision, the revision of the key's last write. It increases with every write and never repeats. Kubernetes exposes it as resourceVersion.",
   cast: 'store',
   seed: '1',
   diagram: { actors: ['cluster', 'ann', 'ben', 'store-1'], types: ['call', 'result'], methods: ['look', 'pop', 'push', 'txn'] },

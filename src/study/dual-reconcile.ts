@@ -20,7 +20,7 @@ export const dualReconcile: Lesson = {
   question: 'The fixed version has no lock and no leader election. What decides which controller creates the child?',
   hints: ['run-to ADDED', 'list', 'run-to POST', 'run-to violation'],
   repair:
-    'Derive the child\'s name from the parent\'s, and treat 409 AlreadyExists as success. Leader election only makes the race rarer: see the lesson lease-and-pause.',
+    "Derive the child's name from the parent's, and treat 409 AlreadyExists as success. Leader election only makes the race rarer: see the lesson lease-and-pause.",
   cast: 'api',
   seed: '1',
   diagram: { actors: ['first', 'second', 'apiserver'], types: ['call', 'result', 'failure'], methods: ['request'] },

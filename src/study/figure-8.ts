@@ -16,8 +16,7 @@ export const figure8: Lesson = {
   name: 'figure-8',
   title: 'Figure 8 of the Raft paper',
   bug: { name: 'commit-old-term-by-counting', about: 'a leader commits an entry from an earlier term as soon as a majority has it' },
-  question:
-    'In (c), three of five members have stored the term 2 entry. Which member can still be elected without it, and why?',
+  question: 'In (c), three of five members have stored the term 2 entry. Which member can still be elected without it, and why?',
   hints: ['run-to call deliver message append to 3', 'state s1', 'state s3', 'run-to violation', 'state s5'],
   repair:
     'A leader counts replicas only for entries from its own term. Earlier entries are committed along with those, because a candidate that lacks them can no longer win (section 5.4.2).',

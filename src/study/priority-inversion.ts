@@ -56,7 +56,11 @@ export const priorityInversion: Lesson = {
     await Promise.race([urgent, sleep(context.clock, boundMs)])
     if (!done)
       judge.broken(
-        { invariant: 'UrgentIsSoon', objects: ['job urgent'], message: `still unfinished after ${boundMs} ms, although it needs only 10 ms` },
+        {
+          invariant: 'UrgentIsSoon',
+          objects: ['job urgent'],
+          message: `still unfinished after ${boundMs} ms, although it needs only 10 ms`,
+        },
         'worker',
       )
     await Promise.all([lowly, urgent, ...between])

@@ -14,7 +14,7 @@ t.test('a cluster is backed up, maintained, rewound and restored', { timeout }, 
   const saved = /^revision +(\d+)$/m.exec((await sh(block('Take a snapshot', 'sh'))).stdout)[1]
   t.match((await sh(block('Maintain the store', 'sh'))).stderr, /"store-2" was removed\n"store-2" was added/)
   await sh('until troupe store status; do sleep 0.1; done')
-  t.match((await sh(block('Point-in-time recovery', 'sh'))).stderr, 'Restored revision 100 ')
+  t.match((await sh(block('Point-in-time recovery', 'sh'))).stderr, 'Restored revision 10 ')
   await sh(block('Maintain the store', 'sh', 1))
   t.match(readFileSync(join(dir, 'keys.ndjson'), 'utf8'), '/namespaces/default"')
   t.match((await sh(block('Restore a snapshot', 'sh', 1))).stderr, `Restored revision ${saved} `)

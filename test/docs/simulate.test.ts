@@ -15,7 +15,10 @@ const hashIn = (text: string): string | undefined => /hash ([0-9a-f]{16})/.exec(
 t.test('the guide finds the bug, replays it and verifies the fix', { timeout: 300_000 }, async (t) => {
   const { sh, js, block } = docExamples(t, 'docs/guides/simulate.md')
   const { stdout, stderr } = await sh(block('Find a bug', 'sh'), 1)
-  for (const shown of block('Find a bug', 'text').trim().split(/\n|\.\.\./)) t.match(stderr + stdout, shown)
+  for (const shown of block('Find a bug', 'text')
+    .trim()
+    .split(/\n|\.\.\./))
+    t.match(stderr + stdout, shown)
   const replayed = await sh(/^replay: (.*)$/m.exec(stdout)[1], 1)
   t.match(replayed.stdout, `hash ${hashIn(stdout)}`)
   t.match((await sh(block('Fix it', 'sh'))).stderr, /stale +4 +0 +0/)

@@ -185,7 +185,5 @@ function table(): string {
         : `${one.scenario}, ${one.seed}${one.plan ? ' with a plan' : one.twice ? ', with and without faults' : ''}`
     return `| ${layer} | \`${name}\` | ${about} | ${by} | ${where} |`
   })
-  return ['', '| Layer | Mutant | Bug | Detected by | Scenario and seed |', '| --- | --- | --- | --- | --- |', ...rows, '', ''].join(
-    '\n',
-  )
+  return ['', '| Layer | Mutant | Bug | Detected by | Scenario and seed |', '| --- | --- | --- | --- | --- |', ...rows, '', ''].join('\n')
 }

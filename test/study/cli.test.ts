@@ -32,7 +32,10 @@ t.test('lessons are listed and played; the exit code is the verdict', { timeout:
     troupe(['study', 'run', 'mutual-fall']),
   ])
   t.equal(buggy.code, 1)
-  t.match(buggy.stdout, /verdict: FAILED\nNoDeadlock[\s\S]*question: There is no explicit lock[\s\S]*debug: troupe step --lesson mutual-call\n/)
+  t.match(
+    buggy.stdout,
+    /verdict: FAILED\nNoDeadlock[\s\S]*question: There is no explicit lock[\s\S]*debug: troupe step --lesson mutual-call\n/,
+  )
   t.equal(fixed.code, 0)
   t.match(JSON.parse(fixed.stdout), { ok: true, fixed: true, lesson: 'mutual-call' })
   t.equal(unknown.code, 2)

@@ -130,7 +130,7 @@ t.test('a second run is compared, and a damaged one refused', { skip: noChromium
   writeFileSync(file, formatTrace(failing).replace('"troupeTrace":1', '"troupeTrace":9'))
   await page.choose('#other', file)
   await page.evaluate(
-    `new Promise((r) => { const look = () => document.getElementById('banner').textContent.includes('version 9') ? r() : setTimeout(look, 10); look() })`,
+    `new Promise((r) => { const look = () => document.getElementById('banner').textContent.includes('version is 9') ? r() : setTimeout(look, 10); look() })`,
   )
   t.same(page.complaints, [])
 })

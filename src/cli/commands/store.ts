@@ -68,7 +68,11 @@ export async function members({ name, json = false }: LiveOptions): Promise<numb
 export async function changeMember({ name }: LiveOptions, action: 'add' | 'remove' | 'promote', replica: string): Promise<number> {
   const { socket } = await registrationOf(name)
   await sendCommand(socket, 'POST', `/store/members/${encodeURIComponent(replica)}/${action}`)
-  const done = { add: 'was added as a learner and will become a voter once it has caught up', remove: 'was removed', promote: 'is now a voter' }
+  const done = {
+    add: 'was added as a learner and will become a voter once it has caught up',
+    remove: 'was removed',
+    promote: 'is now a voter',
+  }
   process.stderr.write(`"${replica}" ${done[action]}\n`)
   return exitCodes.ok
 }

@@ -58,8 +58,7 @@ export async function exportTrace(options: TraceExportOptions): Promise<number> 
 
 function sourceOf({ seed, input, name, duration, scenario, strategy, schedule }: TraceExportOptions): Promise<TraceFile> {
   const given = [seed, input, name].filter((source) => source !== undefined)
-  if (given.length !== 1)
-    throw new CodedError('InvalidOption', 'Cannot export a trace: specify exactly one of --seed, --input and --name')
+  if (given.length !== 1) throw new CodedError('InvalidOption', 'Cannot export a trace: specify exactly one of --seed, --input and --name')
   if (seed !== undefined) return recordSimulation({ seed, scenario, strategy, schedule })
   if (scenario !== undefined || strategy !== undefined || schedule !== undefined)
     throw new CodedError('InvalidOption', 'Cannot export a trace: --scenario, --strategy and --schedule require --seed')

@@ -5,7 +5,7 @@
 
 /** The mutants by name, with what each does wrong. */
 export const kubeletMutants = {
-  'addresses-forgotten': 'a restarted kubelet forgets its pods\' IP addresses',
+  'addresses-forgotten': "a restarted kubelet forgets its pods' IP addresses",
 } as const
 
 export type KubeletMutant = keyof typeof kubeletMutants

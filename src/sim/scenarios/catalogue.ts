@@ -15,8 +15,12 @@ export const scenarios: readonly Scenario[] = [crashes, storm, store, election, 
 export function scenarioOf(name: string): Scenario {
   const found = scenarios.find((scenario) => scenario.name === name)
   if (!found)
-    throw new CodedError('InvalidOption', `Unknown scenario "${name}"; available scenarios: ${scenarios.map((scenario) => scenario.name).join(', ')}`, {
-      details: { option: 'scenario' },
-    })
+    throw new CodedError(
+      'InvalidOption',
+      `Unknown scenario "${name}"; available scenarios: ${scenarios.map((scenario) => scenario.name).join(', ')}`,
+      {
+        details: { option: 'scenario' },
+      },
+    )
   return found
 }

@@ -31,9 +31,14 @@ export const election: Scenario = {
         if (view.role === 'preCandidate' || view.role === 'candidate') explore?.()
       })
       kill(old)
-      await until('a new leader is elected', async () => [...members.views.values()].some((view) => view.role === 'leader' && view.term > term))
+      await until('a new leader is elected', async () =>
+        [...members.views.values()].some((view) => view.role === 'leader' && view.term > term),
+      )
       await until('a write succeeds after the election', async () => (await write('after')) > 0)
-      await until('all replicas have caught up', async () => new Set([...members.views.values()].map(({ stateHash }) => stateHash)).size === 1)
+      await until(
+        'all replicas have caught up',
+        async () => new Set([...members.views.values()].map(({ stateHash }) => stateHash)).size === 1,
+      )
     }
     await Promise.race([played(), members.broken])
     mustHold(members.violations)

@@ -95,7 +95,10 @@ async function rest({ context: { clock } }: Stagehand, monitor: Monitor, lastCha
     if (clock.monotonic() > deadline) {
       // An invariant says better what does not end.
       mustHold(monitor.violations)
-      throw new CodedError('Violated', `the cluster did not become idle: it is still writing ${restWithinMs / 1000} s after the faults ended`)
+      throw new CodedError(
+        'Violated',
+        `the cluster did not become idle: it is still writing ${restWithinMs / 1000} s after the faults ended`,
+      )
     }
     await sleep(clock, lookEveryMs)
   }

@@ -29,7 +29,7 @@ export const usages: Readonly<Record<Command['type'], readonly [usage: string, a
   fork: ['fork NAME', 'Save this position and continue in a new branch'],
   switch: ['switch NAME', 'Switch to another branch'],
   forks: ['forks', 'List the branches'],
-  state: ['state ACTOR', 'Show an actor\'s state, mailbox and pending calls'],
+  state: ['state ACTOR', "Show an actor's state, mailbox and pending calls"],
   actors: ['actors', 'List the running actors'],
   object: ['object KIND NAME [NAMESPACE]', 'Show an API object without affecting the run'],
   trace: ['trace FILE', 'Save the trace so far: .ndjson, .html, .json (Perfetto), .shiviz, .mmd or .txt'],

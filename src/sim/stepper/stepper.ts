@@ -168,7 +168,8 @@ export async function createStepper(run: Steppable, { schedule = '' }: { readonl
     async switchTo(name) {
       const other = left.get(name)
       if (name === branch) return since(session.records.length, [])
-      if (!other) throw new CodedError('NoSuchBranch', `Unknown branch "${name}"; available branches: ${[branch, ...left.keys()].join(', ')}`)
+      if (!other)
+        throw new CodedError('NoSuchBranch', `Unknown branch "${name}"; available branches: ${[branch, ...left.keys()].join(', ')}`)
       const own = { script: [...script], events: session.events }
       await goTo(other.script, other.events)
       left.set(branch, own)
@@ -200,7 +201,8 @@ function scripted(script: readonly Deviation[], decision: number, candidates: nu
 }
 
 function noSuchChoice(number: number, candidates: number): CodedError {
-  const there = candidates === 0 ? 'the run has ended' : candidates === 1 ? 'the only choice is 0' : `the choices are 0 to ${candidates - 1}`
+  const there =
+    candidates === 0 ? 'the run has ended' : candidates === 1 ? 'the only choice is 0' : `the choices are 0 to ${candidates - 1}`
   return new CodedError('NoSuchChoice', `Cannot choose ${number}: ${there}`)
 }
 

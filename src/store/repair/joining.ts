@@ -90,8 +90,7 @@ export function createJoining(context: Context, { settings, disk, state, reason,
       const peer = others.find(({ name }) => name === from)
       if (peer) for (const message of messages) receiveOne(peer.id, from, message)
     },
-    refusal: () =>
-      new CodedError('NoLeader', `This replica is not a member yet: ${reason}`, { details: { joining: true, reason } }),
+    refusal: () => new CodedError('NoLeader', `This replica is not a member yet: ${reason}`, { details: { joining: true, reason } }),
     inspect: () => ({ joining: true, state, reason, census: Object.fromEntries(census) }),
     close: () => disk.close(),
   }

@@ -23,17 +23,16 @@ export function showDetails(model: Model, actions: PanelActions): void {
   const buttons: Element[] = []
   if (partner >= 0)
     buttons.push(
-      button(record.kind === 'sent' ? 'Go to receiver →' : '← Go to sender', 'Shortcut: left and right arrow keys', () => actions.select(partner)),
+      button(record.kind === 'sent' ? 'Go to receiver →' : '← Go to sender', 'Shortcut: left and right arrow keys', () =>
+        actions.select(partner),
+      ),
     )
   const { request } = record
   if (request)
-    buttons.push(
-      button('Follow request', 'Show the original request and every call made for it (r)', () => actions.follow({ request })),
-    )
+    buttons.push(button('Follow request', 'Show the original request and every call made for it (r)', () => actions.follow({ request })))
   for (const object of record.objects?.slice(0, 4) ?? [])
     buttons.push(button(`Follow ${object}`, 'Show only events for this object (o)', () => actions.follow({ object })))
-  const fate =
-    record.kind === 'sent' && partner < 0 ? 'Never handled: the receiver crashed or rejected it, or the run ended first.' : ''
+  const fate = record.kind === 'sent' && partner < 0 ? 'Never handled: the receiver crashed or rejected it, or the run ended first.' : ''
   place.replaceChildren(
     make('h2', {}, titleOf(record)),
     make('p', {}, isMessage(record) ? (record.detail ?? '') : ''),
