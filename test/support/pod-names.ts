@@ -16,7 +16,7 @@ export async function output({ must }: RealPods, { metadata }: Loose, command: s
 /** The IPv4 addresses of a name as the Pod's C library finds them, by UDP and by TCP; '' for none. */
 export async function found(pods: RealPods, pod: Loose, name: string): Promise<string> {
   const addresses = (options: string) =>
-    output(pods, pod, `RES_OPTIONS=${options} getent ahostsv4 ${name} | cut -d ' ' -f 1 | sort -u | tr '\\n' ' '`)
+    output(pods, pod, `RES_OPTIONS=${options} getent --no-addrconfig ahostsv4 ${name} | cut -d ' ' -f 1 | sort -u | tr '\\n' ' '`)
   const [udp, tcp] = [await addresses('attempts:2'), await addresses('use-vc')]
   return udp === tcp ? udp : `${udp} by UDP, ${tcp} by TCP`
 }

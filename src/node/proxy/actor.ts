@@ -32,6 +32,8 @@ export interface ProxyConfig {
   /** The node's own address, where its NodePorts are. */
   readonly nodeIp: string
   readonly runtime: 'oci' | 'process' | 'sim'
+  /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
+  readonly portMap?: string
   /** Set on the oci runtime, where the proxy programs nftables instead of forwarding connections itself. */
   readonly podNetwork?: { readonly socket: string; readonly podCidr: string; readonly dnsIp?: string }
 }

@@ -3,8 +3,9 @@ import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { contains, parseCidr } from '../ipam.js'
-import type { Address } from '../protocol.js'
+import type { Address, PodRoute } from '../protocol.js'
 import { dialPodNetwork } from './client.js'
+import { openPortMap } from './port-map.js'
 
 /** The signal cancels only the attempt. The caller closes the socket. */
 export type Dial = (address: Address, signal?: AbortSignal) => Promise<Socket>
@@ -20,13 +21,21 @@ export const dialHost: Dial = async ({ host, port }, signal) => {
   }
 }
 
+/** Dials on the host, through the port map if there is one. */
+export function loopbackDialer(portMap: string | undefined): Dial {
+  const ports = openPortMap(portMap)
+  return (address, signal) => dialHost(ports.resolve('TCP', address), signal)
+}
+
 /** Dials from a node's namespace, as its kubelet does. Names are resolved on the host. */
 export function nodeDialer(socket: string, node: string): Dial {
   return async ({ host, port }, signal) => dialPodNetwork(socket, { node, host: (await lookup(host, 4)).address, port }, signal)
 }
 
 /** Dials the cluster's ranges in the pod network, and every other address on the host. */
-export function controlPlaneDialer({ socket, ranges }: { readonly socket: string; readonly ranges: readonly string[] }): Dial {
+export function controlPlaneDialer(route: PodRoute): Dial {
+  if ('portMap' in route) return loopbackDialer(route.portMap)
+  const { socket, ranges } = route
   const cidrs = ranges.map(parseCidr)
   return async ({ host, port }, signal) => {
     const inside = (await lookup(host, { all: true })).find(({ address }) => cidrs.some((cidr) => contains(cidr, address)))

@@ -4,10 +4,12 @@
  * it is a loopback address, as all addresses of this network are.
  */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import type { Balancer } from '../balancer.js'
 import { type Forward, forwardKey, type Target } from '../forward.js'
 import type { Forwarder, ForwardProblem } from '../forwarder.js'
+import type { Address } from '../protocol.js'
+import { openPortMap, type PortMap } from './port-map.js'
 
 const connectTimeoutMs = 5_000
 const attemptsMax = 3
@@ -17,6 +19,7 @@ const udpClientsMax = 4_096
 
 interface Listener {
   forward: Forward
+  readonly boundPort: () => number
   update(): void
   close(): Promise<void>
 }
@@ -24,9 +27,19 @@ interface Listener {
 export interface UserspaceOptions {
   /** Milliseconds, monotonic. */
   readonly now: () => number
+  /** Directory of the port map, on hosts that need one. */
+  readonly portMap?: string | undefined
 }
 
-export function createUserspaceForwarder({ now }: UserspaceOptions): Forwarder {
+interface Routing {
+  readonly balancer: Balancer
+  readonly now: () => number
+  readonly ports: PortMap
+}
+
+export function createUserspaceForwarder({ now, portMap }: UserspaceOptions): Forwarder {
+  const ports = openPortMap(portMap)
+  const unmap = new WeakMap<Listener, () => void>()
   const listeners = new Map<string, Listener>()
   const connections = new Set<Socket>()
   let applying: Promise<unknown> = Promise.resolve()
@@ -38,6 +51,7 @@ export function createUserspaceForwarder({ now }: UserspaceOptions): Forwarder {
         .filter(([key]) => !wanted.has(key))
         .map(async ([key, listener]) => {
           listeners.delete(key)
+          unmap.get(listener)?.()
           await listener.close()
         }),
     )
@@ -50,10 +64,10 @@ export function createUserspaceForwarder({ now }: UserspaceOptions): Forwarder {
           return known.update()
         }
         try {
-          listeners.set(
-            key,
-            forward.protocol === 'TCP' ? await listenTcp(forward, balancer, now, connections) : await listenUdp(forward, balancer, now),
-          )
+          const routing = { balancer, now, ports }
+          const listener = await (forward.protocol === 'TCP' ? listenTcp(forward, routing, connections) : listenUdp(forward, routing))
+          listeners.set(key, listener)
+          unmap.set(listener, ports.record(forward.protocol, addressOf(forward), listener.boundPort()))
         } catch (error) {
           const { code = 'Unknown', message } = error as NodeJS.ErrnoException
           problems.push({ forward, code, message })
@@ -78,16 +92,24 @@ export function createUserspaceForwarder({ now }: UserspaceOptions): Forwarder {
   }
 }
 
-async function listenTcp(forward: Forward, balancer: Balancer, now: () => number, connections: Set<Socket>): Promise<Listener> {
-  const listener: Listener = { forward, update() {}, close: () => closed(server) }
+const addressOf = ({ ip, port }: Target | Forward): Address => ({ host: ip, port })
+
+async function listenTcp(forward: Forward, routing: Routing, connections: Set<Socket>): Promise<Listener> {
+  const listener: Listener = {
+    forward,
+    boundPort: () => (server.address() as AddressInfo).port,
+    update() {},
+    // Open connections continue, so this does not wait for the 'close' event.
+    close: async () => void server.close(),
+  }
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (client) => {
     connections.add(client)
     client.once('close', () => connections.delete(client)).on('error', () => client.destroy())
-    void serveTcp(client, listener, balancer, now)
+    void serveTcp(client, listener, routing)
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ host: forward.ip, port: forward.port, exclusive: true }, () => {
+    server.listen({ ...routing.ports.bindAddress(addressOf(forward)), exclusive: true }, () => {
       server.off('error', reject)
       server.on('error', () => {})
       resolve()
@@ -97,14 +119,16 @@ async function listenTcp(forward: Forward, balancer: Balancer, now: () => number
 }
 
 /** Connects to an endpoint, to another when that fails, and joins the two. */
-async function serveTcp(client: Socket, listener: Listener, balancer: Balancer, now: () => number): Promise<void> {
+async function serveTcp(client: Socket, listener: Listener, { balancer, now, ports }: Routing): Promise<void> {
   const clientIp = client.remoteAddress ?? ''
   const failed = new Set<Target>()
   for (let attempt = 0; attempt < attemptsMax && !client.destroyed; attempt++) {
     const target = balancer.pick(listener.forward, clientIp, now(), failed)
     if (!target) break
+    const to = ports.resolve('TCP', addressOf(target))
+    if (isLoop(listener.forward, to)) break
     try {
-      const backend = await dial(target, clientIp)
+      const backend = await dial(to, clientIp)
       if (client.destroyed) return void backend.destroy()
       client.once('close', () => backend.destroy())
       backend.once('close', () => client.destroy()).on('error', () => client.resetAndDestroy())
@@ -118,7 +142,7 @@ async function serveTcp(client: Socket, listener: Listener, balancer: Balancer, 
   client.resetAndDestroy()
 }
 
-function dial({ ip, port }: Target, clientIp: string): Promise<Socket> {
+function dial({ host: ip, port }: Address, clientIp: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const keepsSource = clientIp.startsWith('127.') && ip.startsWith('127.')
     const socket = connect({ host: ip, port, allowHalfOpen: true, noDelay: true, ...(keepsSource ? { localAddress: clientIp } : {}) })
@@ -135,11 +159,8 @@ function dial({ ip, port }: Target, clientIp: string): Promise<Socket> {
   })
 }
 
-function closed(server: Server): Promise<void> {
-  // Connections that exist go on: only the listening ends, which it does at once; 'close' would wait for them.
-  server.close()
-  return Promise.resolve()
-}
+/** With a port map, a pod that is not listening yet resolves to the same port of 127.0.0.1, which may be the forward itself. */
+const isLoop = (forward: Forward, { host, port }: Address): boolean => forward.ip === host && forward.port === port
 
 interface UdpClient {
   readonly socket: UdpSocket
@@ -147,7 +168,7 @@ interface UdpClient {
   lastAt: number
 }
 
-async function listenUdp(forward: Forward, balancer: Balancer, now: () => number): Promise<Listener> {
+async function listenUdp(forward: Forward, { balancer, now, ports }: Routing): Promise<Listener> {
   const server = createSocket('udp4')
   const clients = new Map<string, UdpClient>()
   const drop = (key: string) => {
@@ -159,6 +180,7 @@ async function listenUdp(forward: Forward, balancer: Balancer, now: () => number
   }, udpIdleMs / 4).unref()
   const listener: Listener = {
     forward,
+    boundPort: () => server.address().port,
     /** A client whose endpoint is gone goes to another with its next datagram (upstream clears conntrack for that). */
     update() {
       for (const [key, { target }] of clients)
@@ -184,11 +206,13 @@ async function listenUdp(forward: Forward, balancer: Balancer, now: () => number
       if (from.address.startsWith('127.') && target.ip.startsWith('127.')) socket.bind(0, from.address)
     }
     client.lastAt = now()
-    client.socket.send(message, client.target.port, client.target.ip, () => {})
+    const to = ports.resolve('UDP', addressOf(client.target))
+    if (!isLoop(forward, to)) client.socket.send(message, to.port, to.host, () => {})
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.bind({ address: forward.ip, port: forward.port, exclusive: true }, () => {
+    const { host, port } = ports.bindAddress(addressOf(forward))
+    server.bind({ address: host, port, exclusive: true }, () => {
       server.off('error', reject)
       server.on('error', () => {})
       resolve()

@@ -6,6 +6,6 @@ import type { ProxyPorts } from '../actor.js'
 
 export const proxyPorts: ProxyPorts = {
   network: connectNetwork,
-  forwarder: ({ runtime }, { clock }) =>
-    runtime === 'sim' ? createSimulatedForwarder() : createUserspaceForwarder({ now: () => clock.monotonic() }),
+  forwarder: ({ runtime, portMap }, { clock }) =>
+    runtime === 'sim' ? createSimulatedForwarder() : createUserspaceForwarder({ now: () => clock.monotonic(), portMap }),
 }
