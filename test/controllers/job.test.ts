@@ -1,10 +1,12 @@
 /** The Job controller: plans as tables, whole jobs, and counting across a crash between any two writes. */
+
 import t from 'tap'
 import type { Job } from '../../src/api/types/batch-v1.js'
 import { formatTime } from '../../src/client/time.js'
 import type { Transport } from '../../src/client/transport.js'
 import { jobController } from '../../src/controllers/job/controller.js'
 import { formatIndexes, parseIndexes } from '../../src/controllers/job/intervals.js'
+import { podFor } from '../../src/controllers/job/pods.js'
 import { planJob } from '../../src/controllers/job/reconcile.js'
 import { createWorld, type World, writePod } from '../support/controller-world.js'
 import type { Loose } from '../support/memory-api.js'
@@ -279,6 +281,8 @@ t.test('suspending takes the pods away, resuming brings them back', async (t) =>
   await world.until('no pods', () => world.api.all('pods').length === 0)
   await world.until('suspended', has(world, 'Suspended'))
   t.equal(stored(world).status.startTime, undefined)
+  await world.run(1000)
+  t.equal(stored(world).status.failed ?? 0, 0, 'suspended pods are not failures')
   put(false)
   await world.until('3 pods again', () => world.api.all('pods').length === 3)
   t.ok(stored(world).status.startTime)
@@ -353,3 +357,34 @@ for (const [name, spec] of [
       }
     t.ok(writes > 15, `${writes} writes were tried`)
   })
+
+t.test('Indexed Jobs', (t) => {
+  const indexed = (spec = {}) => job({ completionMode: 'Indexed', completions: 2, parallelism: 2, ...spec })
+  const terminating = pod('Running', { index: 0, going: true })
+  t.strictSame(plan(indexed({ podReplacementPolicy: 'Failed' }), [terminating]).create, [{ index: 1 }], 'a terminating pod keeps its index')
+  const pending = pod('Pending', { index: 0 })
+  t.strictSame(plan(indexed(), [pending, pod('Running', { index: 0 })]).remove, [pending], 'the running duplicate stays')
+  const outOfRange = plan(indexed({ backoffLimit: 0 }), [pod('Failed', { index: 5 })])
+  t.strictSame([conditionsOf(outOfRange), outOfRange.status.uncountedTerminatedPods, outOfRange.release.length], [[], {}, 1])
+  t.equal(plan(indexed({ backoffLimitPerIndex: 1 }), []).status.failedIndexes, '')
+  t.equal(podFor(job({}, { metadata: { name: 'x'.repeat(60) } }), { index: 12 }).metadata.generateName, `${'x'.repeat(54)}-12-`)
+  const rejected = { ...pod('Failed', { index: 0, failures: 0 }), status: { phase: 'Failed' } }
+  rejected.metadata.creationTimestamp = formatTime(now - 11_000)
+  t.equal(plan(indexed({ backoffLimitPerIndex: 1 }), [rejected]).create.length, 2, 'the backoff of a pod that never started ends')
+  t.end()
+})
+
+t.test('deleted pods count as failures only when the Job fails', (t) => {
+  const pods = [pod('Running', { index: 1 }), pod('Running', { index: 2 })]
+  const success = { completionMode: 'Indexed', successPolicy: { rules: [{ succeededCount: 1 }] } }
+  for (const [spec, status, removed, fail] of [
+    [{ parallelism: 1 }, {}, 1, false],
+    [success, { completedIndexes: '0' }, 2, false],
+    [{ backoffLimit: 0 }, { failed: 1 }, 2, true],
+  ]) {
+    const { remove, removedPodsFail } = plan(job({ completions: 3, parallelism: 3, ...spec }, { status }), pods)
+    t.strictSame([remove.length, removedPodsFail], [removed, fail])
+  }
+  t.ok(conditionsOf(plan(job({ completions: 0, suspend: true }), [])).includes('Complete:CompletionsReached'))
+  t.end()
+})

@@ -1,9 +1,11 @@
 /** Node lifecycle and taint eviction: tables, and a node that falls silent and comes back. */
+
 import t from 'tap'
 import type { Node, Pod } from '../../src/api/types/core-v1.js'
 import { formatMicroTime, formatTime } from '../../src/client/time.js'
 import { nodeLifecycleController } from '../../src/controllers/node-lifecycle/controller.js'
-import { evictionRateOf, silentConditions, wantedTaints, zoneState } from '../../src/controllers/node-lifecycle/reconcile.js'
+import { outdatedLabels, silentConditions, wantedTaints } from '../../src/controllers/node-lifecycle/reconcile.js'
+import { Zones } from '../../src/controllers/node-lifecycle/zones.js'
 import { taintEvictionController } from '../../src/controllers/taint-eviction/controller.js'
 import { evictionTime } from '../../src/controllers/taint-eviction/reconcile.js'
 import { createWorld, readyPod, type World, writePod, writeWithStatus } from '../support/controller-world.js'
@@ -70,9 +72,15 @@ t.test('a zone in which most nodes fail is suspected before its nodes are', (t) 
     ...Array.from({ length: ready }, (_, i) => node(`r${i}`)),
     ...Array.from({ length: unready }, (_, i) => node(`u${i}`, { Ready: 'Unknown' })),
   ]
-  t.equal(zoneState(nodes(5, 1)), 'Normal')
-  t.equal(zoneState(nodes(2, 3)), 'PartialDisruption')
-  t.equal(zoneState(nodes(0, 3)), 'FullDisruption')
+  const evictionRateOf = (zone, members) => {
+    const zones = new Zones()
+    for (const member of members) zones.count(member, 1)
+    return zones.evictionRate(zone)
+  }
+  const labelled = (labels) => node('other', { Ready: 'True' }, { metadata: { labels } })
+  t.equal(evictionRateOf('/', [...nodes(0, 3), labelled({ 'topology.kubernetes.io/zone': 'b' })]), 0.1, 'one whole zone is down')
+  t.equal(evictionRateOf('/', [...nodes(0, 1), labelled({ 'node.kubernetes.io/exclude-disruption': '' })]), 0)
+  t.strictSame(outdatedLabels(labelled({ 'kubernetes.io/os': 'linux' })), { 'beta.kubernetes.io/os': 'linux' })
   t.equal(evictionRateOf('/', nodes(5, 1)), 0.1)
   t.equal(evictionRateOf('/', nodes(2, 3)), 0)
   t.equal(evictionRateOf('/', nodes(20, 40)), 0.01)
@@ -95,6 +103,7 @@ t.test('a pod goes when it does not tolerate, or no longer', (t) => {
   t.equal(evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: 300 }]), [taint]), now + 300_000)
   t.equal(evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: 300 }], now + 50_000), [taint]), now + 350_000)
   t.equal(evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: -5 }]), [taint]), now)
+  t.equal(evictionTime(pod([{ operator: 'Exists' }, { operator: 'Exists', tolerationSeconds: 1 }]), [taint]), undefined, 'first match')
   const untimed = { key: 'k', effect: 'NoExecute' }
   t.equal(
     evictionTime(pod([{ key: 'k', operator: 'Exists', tolerationSeconds: 300 }]), [untimed], () => now + 7),
@@ -162,5 +171,26 @@ t.test('a node falls silent, its pods go after what they tolerate, and it comes 
   world.api.putStatus('nodes', node('a'))
   await world.until('the taints go', () => !world.api.get('nodes', 'a').spec.taints?.length)
   timer.cancel()
+  world.stop()
+})
+
+t.test('NoExecute taints are lifted while every node is unreachable', async (t) => {
+  const world = createWorld('blackout')
+  world.start(nodeLifecycleController)
+  const evicting = () =>
+    world.api
+      .all('nodes')
+      .filter(({ spec }) => spec.taints?.some(({ effect }) => effect === 'NoExecute'))
+      .map(({ metadata }) => metadata.name)
+  for (const name of ['a', 'b']) writeWithStatus(world.api, 'nodes', node(name))
+  for (const [name, Ready, expected] of [
+    ['a', 'Unknown', ['a']],
+    ['b', 'Unknown', []],
+    ['a', 'True', ['b']],
+  ]) {
+    world.api.putStatus('nodes', node(name, { Ready }))
+    await world.run(12_000)
+    t.strictSame(evicting(), expected, `after ${name} became ${Ready}`)
+  }
   world.stop()
 })

@@ -206,6 +206,7 @@ async function start(shift: Shift, at: number): Promise<void> {
     }
     // Ours from before a crash, or a stranger that has the name.
     made = await kit.client.get(jobsResource, name, { namespace })
+    kit.writes.wrote(keyOf(cronJob), caches.jobs, made)
     if (controllerOf(made)?.uid !== cronJob.metadata.uid || shift.active.some(({ uid }) => uid === made.metadata.uid)) return
   }
   if (!finishedCondition(made)) shift.active.push(referenceTo(made))

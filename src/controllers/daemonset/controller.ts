@@ -2,6 +2,7 @@
  * The DaemonSet controller (pkg/controller/daemon): one pod on every node that admits it. reconcile.ts plans, history.ts keeps the
  * revisions; pods are put on their nodes by the scheduler.
  */
+
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from '../../api/types/apps-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
 import type { Informer } from '../../client/informer.js'
@@ -16,6 +17,7 @@ import { isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { claim, controllerOf } from '../framework/ownership.js'
+import { pace } from '../framework/pace.js'
 import { createPods, deletePods } from '../framework/pod-control.js'
 import { availableInMs } from '../framework/pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
@@ -116,8 +118,9 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (failure === undefined) await trimHistory(kit, state, set, history, pods)
   await report(kit, state, set, daemonSetStatus(observed))
   if (failure !== undefined) throw failure
-  const waits = pods.flatMap((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, kit.now()) || [])
+  const waits = pods.flatMap((pod) => availableInMs(pod, set.spec?.minReadySeconds ?? 0, observed.now) || [])
   if (plan.againAfterMs !== undefined) waits.push(plan.againAfterMs)
+  await pace(kit, pods.length + observed.nodes.length)
   return waits.length > 0 ? { againAfterMs: Math.min(...waits) + 1 } : undefined
 }
 

@@ -37,8 +37,9 @@ export function mayRun({ spec }: DaemonSet, node: Node): { start: boolean; stay:
   const pod: Pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: '' }, spec: template }
   if ((template.nodeName && template.nodeName !== node.metadata.name) || !matchesRequiredNodeAffinity(pod, node))
     return { start: false, stay: false }
+  if (!node.spec?.taints?.length) return { start: true, stay: true }
   const tolerations = tolerationsOf(template)
-  const refused = (node.spec?.taints ?? []).filter((taint) => !tolerations.some((one) => tolerates(one, taint)))
+  const refused = node.spec.taints.filter((taint) => !tolerations.some((one) => tolerates(one, taint)))
   const evicts = refused.some(({ effect }) => effect === 'NoExecute')
   return { start: !evicts && !refused.some(({ effect }) => effect === 'NoSchedule'), stay: !evicts }
 }

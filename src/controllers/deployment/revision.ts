@@ -15,6 +15,7 @@ export const hashLabel = 'pod-template-hash'
 
 /** Characters of revision history kept; the oldest go first. */
 const revisionHistoryCharactersMax = 2000
+const nameLengthMax = 253
 
 /** A Deployment's annotations that are its own and not its ReplicaSets'. */
 const ownAnnotations: ReadonlySet<string> = new Set([
@@ -23,7 +24,7 @@ const ownAnnotations: ReadonlySet<string> = new Set([
   revisionHistoryAnnotation,
   desiredReplicasAnnotation,
   maxReplicasAnnotation,
-  'deprecated.daemonset.template.generation',
+  'deprecated.deployment.rollback.to',
 ])
 
 /** The ReplicaSet with the Deployment's template, the oldest if there are several, and the others. */
@@ -68,7 +69,7 @@ export function newReplicaSet(deployment: Deployment, revision: bigint): Replica
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: {
-      name: `${metadata.name}-${hash}`,
+      name: `${metadata.name.slice(0, nameLengthMax - hash.length - 1)}-${hash}`,
       namespace: metadata.namespace,
       labels,
       ownerReferences: [controllerReference(deployment)],

@@ -141,6 +141,8 @@ export function progressCheckMs(deployment: Deployment, status: DeploymentStatus
   const current = conditionOf(status, 'Progressing')
   if (!hasProgressDeadline(deployment) || !current) return undefined
   if (isComplete(deployment, status) || current.reason === 'ProgressDeadlineExceeded') return undefined
+  // Neither can time out, so there is no deadline to wait for.
+  if (deployment.spec?.paused || current.reason === 'NewReplicaSetAvailable') return undefined
   return Math.max(1000, deadlineOf(deployment, current) - now + 1000)
 }
 

@@ -41,12 +41,13 @@ export interface Verdict {
 
 export function judge(budget: PodDisruptionBudget, pods: readonly Pod[], { expected, healthy }: Expectation, now: number): Verdict {
   const staying = pods.filter(({ metadata }) => !metadata.deletionTimestamp)
+  const evictedAt = new Map(Object.entries(budget.status?.disruptedPods ?? {}))
   const leftMs = ({ metadata }: Pod): number | undefined => {
-    const evicted = parseTime(budget.status?.disruptedPods?.[metadata.name])
+    const evicted = parseTime(evictedAt.get(metadata.name))
     return evicted === undefined ? undefined : evicted + deletionTimeoutMs - now
   }
   const going = staying.filter((pod) => (leftMs(pod) ?? -1) >= 0)
-  const currentHealthy = staying.filter((pod) => !going.includes(pod) && isPodReady(pod)).length
+  const currentHealthy = staying.filter((pod) => (leftMs(pod) ?? -1) < 0 && isPodReady(pod)).length
   const disruptionsAllowed = expected <= 0 ? 0 : Math.max(0, currentHealthy - healthy)
   const waits = going.map((pod) => leftMs(pod) ?? 0)
   return {
@@ -58,9 +59,7 @@ export function judge(budget: PodDisruptionBudget, pods: readonly Pod[], { expec
         desiredHealthy: healthy,
         expectedPods: expected,
         disruptionsAllowed,
-        disruptedPods: Object.fromEntries(
-          going.map(({ metadata }) => [metadata.name, budget.status?.disruptedPods?.[metadata.name] ?? '']),
-        ),
+        disruptedPods: Object.fromEntries(going.map(({ metadata }) => [metadata.name, evictedAt.get(metadata.name) ?? ''])),
       },
       now,
     ),

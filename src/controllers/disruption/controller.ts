@@ -2,6 +2,7 @@
  * The disruption controller (pkg/controller/disruption): keeps the status of PodDisruptionBudgets, by which the eviction API judges.
  * budget.ts counts, scales.ts asks how many pods there are meant to be.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/types/policy-v1.js'
@@ -12,6 +13,7 @@ import { isConflict, isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
 import { namespaceIndexes } from '../framework/dependent-handler.js'
+import { pace } from '../framework/pace.js'
 import { matcherOf } from '../framework/selector.js'
 import { expectationOf, failedStatus, judge, needsScale, staleDisruptionMs } from './budget.js'
 import { scalesOf } from './scales.js'
@@ -100,6 +102,7 @@ async function count(kit: ControllerKit, caches: Caches, budget: PodDisruptionBu
   for (const pod of lingering)
     kit.events.event(pod, 'Warning', 'NotDeleted', `Pod was expected by PDB ${namespace}/${name} to be deleted but it wasn't`)
   await report(kit, caches, budget, status)
+  await pace(kit, pods.length)
   return againAfterMs === undefined ? undefined : { againAfterMs }
 }
 

@@ -1,14 +1,17 @@
 /** The Endpoints controller: Services × Pods → Endpoints, the older form of EndpointSlices (pkg/controller/endpoint). */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Endpoints } from '../../api/types/core-v1.js'
+import { messageOf } from '../../base/errors.js'
 import { byNamespace } from '../../client/indexer.js'
 import { endpoints as endpointsResource, keyOf, pods as podsResource, services as servicesResource } from '../../client/resources.js'
-import { isAlreadyExists, isNamespaceTerminating } from '../../client/status-error.js'
+import { isAlreadyExists, isConflict, isNamespaceTerminating } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { deleteDependent, tryAgain } from '../framework/dependents.js'
+import { pace } from '../framework/pace.js'
 import { matcherOfPairs } from '../framework/selector.js'
-import { isHeadless, lastTriggerTime, servicePodHandler } from '../framework/service-endpoints.js'
+import { isHeadless, lastTriggerTime, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
 import { planEndpoints } from './reconcile.js'
 
 const headlessLabel = 'service.kubernetes.io/headless'
@@ -23,7 +26,7 @@ export const endpointsController: Controller = {
   component: 'endpoint-controller',
   start(kit) {
     const services = kit.watch(servicesResource, { indexes: { namespace: byNamespace } })
-    const pods = kit.watch(podsResource, { indexes: { namespace: byNamespace } })
+    const pods = kit.watch(podsResource, { indexes: { namespace: byNamespace }, trim: trimToEndpoint })
     const endpoints = kit.watch(endpointsResource)
     services.addHandler(enqueueSelf(kit.queue))
     pods.addHandler(servicePodHandler(kit.queue, services))
@@ -52,7 +55,8 @@ export const endpointsController: Controller = {
         [managedByLabel]: 'endpoint-controller',
       }
       const same = current && semanticallyEqual(current.subsets, subsets) && semanticallyEqual(current.metadata.labels, labels)
-      if (same && (current.metadata.annotations?.[overCapacityAnnotation] !== undefined) === truncated) return undefined
+      if (same && (current.metadata.annotations?.[overCapacityAnnotation] !== undefined) === truncated)
+        return void (await pace(kit, selected.length))
       const trigger = lastTriggerTime(service, selected)
       const annotations: Record<string, string> = {
         ...current?.metadata.annotations,
@@ -68,17 +72,22 @@ export const endpointsController: Controller = {
         subsets,
       }
       kit.writes.wrote(key, endpoints, await write(kit, next, current !== undefined))
+      await pace(kit, selected.length)
       return undefined
     }
   },
 }
 
-async function write({ client }: ControllerKit, next: Endpoints, exists: boolean): Promise<Partial<Endpoints>> {
+async function write({ client, events }: ControllerKit, next: Endpoints, exists: boolean): Promise<Partial<Endpoints>> {
   try {
     return await (exists ? client.update(endpointsResource, next) : client.create(endpointsResource, next))
   } catch (error) {
     if (isNamespaceTerminating(error)) return {}
-    if (isAlreadyExists(error)) throw tryAgain(`endpoints "${keyOf(next)}" are there already`)
+    if (isAlreadyExists(error)) throw tryAgain(`endpoints "${keyOf(next)}" already exist`)
+    if (!exists)
+      events.event(next, 'Warning', 'FailedToCreateEndpoint', `Failed to create endpoint for service ${keyOf(next)}: ${messageOf(error)}`)
+    else if (!isConflict(error))
+      events.event(next, 'Warning', 'FailedToUpdateEndpoint', `Failed to update endpoint ${keyOf(next)}: ${messageOf(error)}`)
     throw error
   }
 }

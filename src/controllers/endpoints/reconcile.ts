@@ -22,7 +22,7 @@ export function planEndpoints(service: Service, pods: readonly Pod[]): Endpoints
     const address = addressOf(service, pod)
     if (!address || !isEndpointPod(pod, everyone)) continue
     const ports = portsOf(service, pod)
-    if (ports.length === 0 && !isHeadless(service)) continue
+    if (ports.length === 0 && (!isHeadless(service) || service.spec?.ports?.length)) continue
     const key = JSON.stringify(ports)
     const group = byPorts.get(key) ?? { ports, ready: [], notReady: [] }
     byPorts.set(key, group)

@@ -1,25 +1,57 @@
 /** The EndpointSlice controller: Services × Pods → EndpointSlices (pkg/controller/endpointslice); planned in reconcile.ts. */
+
+import { semanticallyEqual } from '../../api/meta/equality.js'
+import type { Node, Pod, Service } from '../../api/types/core-v1.js'
+import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.js'
+import { messageOf } from '../../base/errors.js'
 import { byNamespace } from '../../client/indexer.js'
-import { endpointSlices, nodes as nodesResource, pods as podsResource, services as servicesResource } from '../../client/resources.js'
+import type { Informer } from '../../client/informer.js'
+import {
+  endpointSlices,
+  keyOf,
+  nodes as nodesResource,
+  pods as podsResource,
+  services as servicesResource,
+} from '../../client/resources.js'
 import { isNamespaceTerminating } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
-import { type Controller, enqueueSelf } from '../framework/controller.js'
+import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { createDependent, deleteDependent } from '../framework/dependents.js'
+import { pace } from '../framework/pace.js'
 import { matcherOfPairs } from '../framework/selector.js'
-import { lastTriggerTime, servicePodHandler } from '../framework/service-endpoints.js'
+import { lastTriggerTime, servicePodHandler, trimToEndpoint } from '../framework/service-endpoints.js'
 import { mutated } from '../mutants.js'
-import { managedBy, managedByLabel, planSlices, serviceNameLabel } from './reconcile.js'
+import { managedBy, managedByLabel, planSlices, type SlicePlan, serviceNameLabel } from './reconcile.js'
+import { assignTopologyHints, wantsTopologyHints } from './topology-hints.js'
 
 const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
+
+interface State {
+  readonly services: Informer<Service>
+  readonly pods: Informer<Pod>
+  readonly nodes: Informer<Node>
+  readonly slices: Informer<EndpointSlice>
+  /** The last event about topology hints, by Service key and address type. */
+  readonly hintMessages: Map<string, Record<string, string>>
+}
 
 export const endpointSliceController: Controller = {
   name: 'endpointslice-controller',
   start(kit) {
-    const services = kit.watch(servicesResource, { indexes: { namespace: byNamespace } })
-    const pods = kit.watch(podsResource, { indexes: { namespace: byNamespace } })
+    const services = kit.watch(servicesResource, {
+      indexes: { namespace: byNamespace, topology: (service) => (wantsTopologyHints(service) ? ['auto'] : []) },
+    })
+    const pods = kit.watch(podsResource, {
+      indexes: { namespace: byNamespace, node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
+      trim: trimToEndpoint,
+    })
     const nodes = kit.watch(nodesResource, {
       trim: (node) => {
-        delete node.status
+        const { allocatable, conditions = [] } = node.status ?? {}
+        node.status = {
+          allocatable,
+          conditions: conditions.filter(({ type }) => type === 'Ready').map(({ type, status }) => ({ type, status })),
+        }
       },
     })
     const slices = kit.watch(endpointSlices, {
@@ -28,55 +60,105 @@ export const endpointSliceController: Controller = {
           metadata.labels?.[managedByLabel] === managedBy ? [`${metadata.namespace}/${metadata.labels[serviceNameLabel]}`] : [],
       },
     })
-    services.addHandler(enqueueSelf(kit.queue))
-    pods.addHandler(servicePodHandler(kit.queue, services))
-    // Somebody else's change of our slice is undone; our own change finds nothing to do.
-    const ownerOfSlice = (slice: { metadata: { namespace?: string | undefined; labels?: Record<string, string> | undefined } }) => {
-      if (slice.metadata.labels?.[managedByLabel] === managedBy)
-        kit.queue.add(`${slice.metadata.namespace}/${slice.metadata.labels[serviceNameLabel]}`)
-    }
-    slices.addHandler({ update: (_old, slice) => ownerOfSlice(slice), delete: ownerOfSlice })
-
-    return async (key) => {
-      const service = services.cache.get(key)
-      // Slices of a Service that is gone are collected by their owner reference.
-      if (!service) {
-        kit.writes.forget(key)
-        return undefined
-      }
-      const { namespace = '' } = service.metadata
-      const { selector } = service.spec ?? {}
-      if (!selector || Object.keys(selector).length === 0 || service.metadata.deletionTimestamp) return undefined
-      const matches = matcherOfPairs(selector)
-      const selected = pods.cache.byIndex('namespace', namespace).filter(({ metadata }) => matches(metadata.labels))
-      const { create, update, remove } = planSlices({
-        service: mutated(kit.settings.mutants, 'endpoints-unready')
-          ? { ...service, spec: { ...service.spec, publishNotReadyAddresses: true } }
-          : service,
-        pods: selected,
-        nodeOf: (name) => nodes.cache.get(name),
-        slices: slices.cache.byIndex('service', key),
-        endpointsMax: kit.settings.endpointsPerSliceMax,
-      })
-      const trigger = lastTriggerTime(service, selected)
-      const annotations = trigger === undefined ? {} : { [triggerTimeAnnotation]: formatTime(trigger) }
-      try {
-        for (const slice of create) await createDependent(kit, key, slices, { ...slice, metadata: { ...slice.metadata, annotations } })
-      } catch (error) {
-        if (isNamespaceTerminating(error)) return undefined
-        throw error
-      }
-      for (const slice of update)
-        kit.writes.wrote(
-          key,
-          slices,
-          await kit.client.update(endpointSlices, {
-            ...slice,
-            metadata: { ...slice.metadata, annotations: { ...slice.metadata.annotations, ...annotations } },
-          }),
-        )
-      for (const slice of remove) await deleteDependent(kit, key, slices, slice)
-      return undefined
-    }
+    const state: State = { services, pods, nodes, slices, hintMessages: new Map() }
+    addHandlers(kit, state)
+    return (key) => reconcile(kit, state, key)
   },
+}
+
+function addHandlers({ queue }: ControllerKit, { services, pods, nodes, slices }: State): void {
+  const podHandler = servicePodHandler(queue, services)
+  services.addHandler(enqueueSelf(queue))
+  pods.addHandler(podHandler)
+  const sliceChanged = ({ metadata }: EndpointSlice) => {
+    if (metadata.labels?.[managedByLabel] === managedBy) queue.add(`${metadata.namespace}/${metadata.labels[serviceNameLabel]}`)
+  }
+  slices.addHandler({
+    add: sliceChanged,
+    delete: sliceChanged,
+    update(old, slice) {
+      sliceChanged(old)
+      sliceChanged(slice)
+    },
+  })
+  const nodeChanged = ({ metadata }: Node) => {
+    for (const pod of pods.cache.byIndex('node', metadata.name)) podHandler.add?.(pod)
+    for (const service of services.cache.byIndex('topology', 'auto')) queue.add(keyOf(service))
+  }
+  nodes.addHandler({
+    add: nodeChanged,
+    delete: nodeChanged,
+    update(old, node) {
+      if (!semanticallyEqual([old.metadata.labels, old.status], [node.metadata.labels, node.status])) nodeChanged(node)
+    },
+  })
+}
+
+async function reconcile(kit: ControllerKit, state: State, key: string): Promise<undefined> {
+  const service = state.services.cache.get(key)
+  if (!service || !wantsTopologyHints(service)) state.hintMessages.delete(key)
+  // The garbage collector deletes the slices of a deleted Service.
+  if (!service) return void kit.writes.forget(key)
+  const { selector } = service.spec ?? {}
+  if (!selector || Object.keys(selector).length === 0) return undefined
+  const matches = matcherOfPairs(selector)
+  const pods = state.pods.cache.byIndex('namespace', service.metadata.namespace ?? '').filter(({ metadata }) => matches(metadata.labels))
+  const plan = planSlices({
+    service: mutated(kit.settings.mutants, 'endpoints-unready')
+      ? { ...service, spec: { ...service.spec, publishNotReadyAddresses: true } }
+      : service,
+    pods,
+    nodeOf: (name) => state.nodes.cache.get(name),
+    slices: state.slices.cache.byIndex('service', key),
+    endpointsMax: kit.settings.endpointsPerSliceMax,
+    assignHints: wantsTopologyHints(service) ? (endpoints, type) => assignHints(kit, state, service, endpoints, type) : undefined,
+  })
+  try {
+    await writeSlices(kit, state, key, plan, lastTriggerTime(service, pods))
+  } catch (error) {
+    if (isNamespaceTerminating(error)) return undefined
+    kit.events.event(
+      service,
+      'Warning',
+      'FailedToUpdateEndpointSlices',
+      `Error updating Endpoint Slices for Service ${key}: ${messageOf(error)}`,
+    )
+    throw error
+  }
+  // Each pod is read, and so is its endpoint.
+  await pace(kit, 2 * pods.length)
+  return undefined
+}
+
+/** Assigns topology hints, and records an event when the outcome changes. */
+function assignHints(
+  { events }: ControllerKit,
+  { nodes, hintMessages }: State,
+  service: Service,
+  endpoints: Endpoint[],
+  type: string,
+): void {
+  const problem = assignTopologyHints(endpoints, nodes.cache.list())
+  const message = `${problem ?? 'Topology Aware Hints has been enabled'}, addressType: ${type}`
+  const recorded = hintMessages.get(keyOf(service))
+  if (recorded?.[type] === message) return
+  hintMessages.set(keyOf(service), { ...recorded, [type]: message })
+  events.event(service, problem ? 'Warning' : 'Normal', problem ? 'TopologyAwareHintsDisabled' : 'TopologyAwareHintsEnabled', message)
+}
+
+async function writeSlices(
+  kit: ControllerKit,
+  { slices }: State,
+  key: string,
+  plan: SlicePlan,
+  trigger: number | undefined,
+): Promise<void> {
+  const added = trigger === undefined ? {} : { [triggerTimeAnnotation]: formatTime(trigger) }
+  const annotated = (slice: EndpointSlice): EndpointSlice => ({
+    ...slice,
+    metadata: { ...slice.metadata, annotations: { ...slice.metadata.annotations, ...added } },
+  })
+  for (const slice of plan.create) await createDependent(kit, key, slices, annotated(slice))
+  for (const slice of plan.update) kit.writes.wrote(key, slices, await kit.client.update(endpointSlices, annotated(slice)))
+  for (const slice of plan.remove) await deleteDependent(kit, key, slices, slice)
 }

@@ -16,7 +16,7 @@ export const serviceNameLabel = 'kubernetes.io/service-name'
 export const managedByLabel = 'endpointslice.kubernetes.io/managed-by'
 export const managedBy = 'endpointslice-controller.k8s.io'
 const headlessLabel = 'service.kubernetes.io/headless'
-const zoneLabel = 'topology.kubernetes.io/zone'
+export const zoneLabel = 'topology.kubernetes.io/zone'
 const endpointsPerSliceUsual = 100
 
 export interface ObservedService {
@@ -28,6 +28,8 @@ export interface ObservedService {
   readonly slices: readonly EndpointSlice[]
   /** Endpoints that one has at most. */
   readonly endpointsMax?: number | undefined
+  /** Replaces the hints of spec.trafficDistribution on the endpoints of one address type. */
+  readonly assignHints?: ((endpoints: Endpoint[], addressType: string) => void) | undefined
 }
 
 export interface SlicePlan {
@@ -45,22 +47,37 @@ interface PortGroup {
 }
 
 export function planSlices(observed: ObservedService): SlicePlan {
-  const { service, slices, endpointsMax = endpointsPerSliceUsual } = observed
+  const { service, endpointsMax = endpointsPerSliceUsual } = observed
+  const live = observed.slices.filter(({ metadata }) => !metadata.deletionTimestamp)
+  // The garbage collector is about to delete the slices of an earlier Service with this name, so they are not reused.
+  const isOwned = ({ metadata }: EndpointSlice) => metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid)
+  const slices = live.filter(isOwned)
   const create: EndpointSlice[] = []
   const update: EndpointSlice[] = []
-  const remove: EndpointSlice[] = []
+  const remove = live.filter((slice) => !isOwned(slice))
   const types = addressTypesOf(service)
   for (const slice of slices) if (!types.includes(slice.addressType as AddressType)) remove.push(slice)
   for (const type of types) {
     const existing = slices.filter(({ addressType }) => addressType === type)
     const groups = groupByPorts(observed, type)
+    observed.assignHints?.(
+      [...groups.values()].flatMap(({ endpoints }) => [...endpoints.values()]),
+      type,
+    )
     if (groups.size === 0) groups.set('', { ports: [], endpoints: new Map() })
     const unused = new Set(existing)
     for (const [key, group] of groups) {
       const ofGroup = existing.filter((slice) => portsKey(slice.ports ?? []) === key)
       for (const slice of ofGroup) unused.delete(slice)
       const plan = planGroup({ service, type, endpointsMax }, group, ofGroup)
-      create.push(...plan.create)
+      for (const slice of plan.create) {
+        // Rewriting an obsolete slice, such as the empty placeholder, takes one request instead of two.
+        const obsolete = [...unused].find(({ ports }) => !groups.has(portsKey(ports ?? [])))
+        if (obsolete) {
+          unused.delete(obsolete)
+          update.push({ ...slice, metadata: { ...obsolete.metadata, labels: slice.metadata.labels } })
+        } else if (!service.metadata.deletionTimestamp) create.push(slice)
+      }
       update.push(...plan.update)
       remove.push(...plan.remove)
     }
@@ -82,11 +99,14 @@ function groupByPorts({ service, pods, nodeOf }: ObservedService, type: AddressT
   for (const pod of pods) {
     const addresses = podIps(pod).filter((ip) => isIpv6(ip) === (type === 'IPv6'))
     if (!isEndpointPod(pod, true) || addresses.length === 0) continue
+    const node = pod.spec?.nodeName ? nodeOf(pod.spec.nodeName) : undefined
+    // Pods of a deleted node look ready until the pod garbage collector removes them.
+    if (pod.spec?.nodeName && !node && !service.spec?.publishNotReadyAddresses) continue
     const ports = portsOf(service, pod)
     const key = portsKey(ports)
     const group = groups.get(key) ?? { ports, endpoints: new Map<string, Endpoint>() }
     groups.set(key, group)
-    const endpoint = endpointOf(service, pod, addresses, pod.spec?.nodeName ? nodeOf(pod.spec.nodeName) : undefined)
+    const endpoint = endpointOf(service, pod, addresses, node)
     group.endpoints.set(endpointKey(endpoint), endpoint)
   }
   return groups

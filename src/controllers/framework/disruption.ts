@@ -20,14 +20,15 @@ export async function announceDisruption(
   disruption: Disruption | undefined,
   phase?: 'Failed',
 ): Promise<void> {
-  const { name, namespace, uid } = pod.metadata
+  const { name, namespace, uid, generation: observedGeneration } = pod.metadata
   const condition = disruption && {
     type: 'DisruptionTarget',
     status: 'True',
     ...disruption,
+    observedGeneration,
     lastTransitionTime: formatTime(now()),
   }
-  const status = { ...(phase ? { phase } : {}), ...(condition ? { conditions: [condition] } : {}) }
+  const status = { ...(phase ? { phase, observedGeneration } : {}), ...(condition ? { conditions: [condition] } : {}) }
   try {
     await client.patch(
       pods,

@@ -1,5 +1,5 @@
 /** Questions controllers ask of a pod (pkg/api/v1/pod/util.go, pkg/controller/controller_utils.go). */
-import type { Pod, PodCondition, PodTemplateSpec } from '../../api/types/core-v1.js'
+import type { ContainerStatus, Pod, PodCondition, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { parseTime } from '../../client/time.js'
 
@@ -62,4 +62,10 @@ export function podFromTemplate(template: PodTemplateSpec, namespace: string, pr
     },
     ...(spec ? { spec } : {}),
   }
+}
+
+/** Statuses of the init containers that keep running beside the main containers. */
+export function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] {
+  const isSidecar = (name: string) => spec?.initContainers?.some((one) => one.name === name && one.restartPolicy === 'Always')
+  return (status?.initContainerStatuses ?? []).filter(({ name }) => isSidecar(name))
 }

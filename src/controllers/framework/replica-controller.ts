@@ -3,6 +3,7 @@
  * differ in little but their selectors (pkg/controller/replicaset, which upstream shares likewise). Pure parts in replicas.ts.
  * Duplicates are kept away by reading its own writes, not by counted expectations: see client/consistency.ts.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { ReplicaSetStatus } from '../../api/types/apps-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -15,6 +16,7 @@ import { mutated } from '../mutants.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from './controller.js'
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from './dependent-handler.js'
 import { claim, controllerOf, controllerReference } from './ownership.js'
+import { pace } from './pace.js'
 import { createPods, deletePods } from './pod-control.js'
 import { availableInMs, isPodActive, podFromTemplate } from './pods.js'
 import { planReplicas, type ReplicaPlan, type Replicated, replicaSetStatus } from './replicas.js'
@@ -85,10 +87,14 @@ async function reconcile<T extends Replicated>(kit: ControllerKit, caches: Cache
   let failure: unknown
   if (!replicaSet.metadata.deletionTimestamp)
     failure = await manage(kit, caches.pods, replicaSet, planReplicas(replicaSet, pods, relatedPods(caches, replicaSet), kit.now()))
+  // Read before the status write: a pod that becomes available during the write still needs another reconcile.
+  const observedAt = kit.now()
   // The status is of what was observed, before the changes just made: they will be observed in their turn.
   const updated = await reportStatus(kit, caches, replicaSet, pods, failure)
   if (failure !== undefined) throw failure
-  return requeueForAvailability(updated, pods, kit.now())
+  const settled = requeueForAvailability(updated, pods, observedAt)
+  if ((updated.status?.replicas ?? 0) === (updated.spec?.replicas ?? 1)) await pace(kit, pods.length)
+  return settled
 }
 
 /** Pods of all ReplicaSets with this one's owner (of a Deployment: its other revisions). */
@@ -145,7 +151,7 @@ function withZeroes(status: Replicated['status']): object {
 /** A ready pod becomes available by the passing of time alone: nobody tells us. */
 function requeueForAvailability({ spec, status }: Replicated, pods: readonly Pod[], now: number): Settled | undefined {
   const minReadySeconds = spec?.minReadySeconds ?? 0
-  if (minReadySeconds === 0 || (status?.availableReplicas ?? 0) === (spec?.replicas ?? 1)) return undefined
+  if (minReadySeconds === 0 || (status?.availableReplicas ?? 0) === (status?.readyReplicas ?? 0)) return undefined
   const waits = pods.map((pod) => availableInMs(pod, minReadySeconds, now) ?? 0).filter((ms) => ms > 0)
   return waits.length > 0 ? { againAfterMs: Math.min(...waits) + 1 } : undefined
 }

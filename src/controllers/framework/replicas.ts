@@ -2,11 +2,12 @@
  * What a ReplicaSet or ReplicationController needs, as functions of what is observed: how many pods to make, which to delete, and what status to
  * report (pkg/controller/replicaset and pkg/controller/controller_utils.go ActivePodsWithRanks).
  */
+
 import type { ReplicaSetCondition, ReplicaSetStatus } from '../../api/types/apps-v1.js'
-import type { Pod, PodTemplateSpec } from '../../api/types/core-v1.js'
+import type { ContainerStatus, Pod, PodTemplateSpec } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
 import { formatTime, parseTime } from '../../client/time.js'
-import { isPodActive, isPodAvailable, isPodReady, isPodTerminating, podCondition } from './pods.js'
+import { isPodActive, isPodAvailable, isPodReady, isPodTerminating, podCondition, sidecarStatuses } from './pods.js'
 import { matcherOf } from './selector.js'
 
 /** Pods made or deleted in one reconcile (replica_set.go BurstReplicas). */
@@ -31,7 +32,7 @@ export interface ReplicaPlan {
 export function planReplicas(replicaSet: Replicated, pods: readonly Pod[], related: readonly Pod[], now: number): ReplicaPlan {
   const active = pods.filter(isPodActive)
   const surplus = active.length - (replicaSet.spec?.replicas ?? 1)
-  if (surplus < 0) return { create: Math.min(-surplus, burstReplicas), remove: [] }
+  if (surplus <= 0) return { create: Math.min(Math.abs(surplus), burstReplicas), remove: [] }
   const count = Math.min(surplus, burstReplicas)
   return { create: 0, remove: count < active.length ? rankForDeletion(active, related, now).slice(0, count) : active }
 }
@@ -55,7 +56,8 @@ export function rankForDeletion(pods: readonly Pod[], related: readonly Pod[], n
       // Doubled up < not doubled up.
       rank(b) - rank(a) ||
       (isPodReady(a) && isPodReady(b) ? compareAges(readySince(a), readySince(b), a, b, now) : 0) ||
-      maxRestarts(b) - maxRestarts(a) ||
+      maxRestarts(b.status?.containerStatuses) - maxRestarts(a.status?.containerStatuses) ||
+      maxRestarts(sidecarStatuses(b)) - maxRestarts(sidecarStatuses(a)) ||
       compareAges(parseTime(a.metadata.creationTimestamp), parseTime(b.metadata.creationTimestamp), a, b, now),
   )
 }
@@ -93,10 +95,8 @@ function logarithmicAge(since: number, now: number): number {
   return now > since ? Math.trunc(Math.log2((now - since) * 1_000_000)) : -1
 }
 
-function maxRestarts({ spec, status }: Pod): number {
-  const sidecars = new Set((spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always').map(({ name }) => name))
-  const counted = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? []).filter(({ name }) => sidecars.has(name))]
-  return counted.reduce((most, { restartCount }) => Math.max(most, restartCount), 0)
+function maxRestarts(statuses: readonly ContainerStatus[] = []): number {
+  return statuses.reduce((most, { restartCount }) => Math.max(most, restartCount), 0)
 }
 
 export interface ReplicaFailure {

@@ -13,7 +13,8 @@ export function matcherOf(selector: LabelSelector | undefined): Matches {
   const wanted = Object.entries(selector.matchLabels ?? {})
   const requirements = selector.matchExpressions ?? []
   return (labels = {}) =>
-    wanted.every(([key, value]) => labels[key] === value) && requirements.every((one) => meetsRequirement(one, labels[one.key]))
+    wanted.every(([key, value]) => labels[key] === value) &&
+    requirements.every((one) => meetsRequirement(one, Object.hasOwn(labels, one.key) ? labels[one.key] : undefined))
 }
 
 /** Whether the selector selects everything there is: upstream warns of it or refuses to act. */

@@ -2,7 +2,7 @@
  * What pods are to a Service: which belong to its endpoints, in what state, at which ports; shared by the Endpoints and
  * the EndpointSlice controller (staging/src/k8s.io/endpointslice util, pkg/api/v1/endpoints).
  */
-import type { Pod, Service, ServicePort } from '../../api/types/core-v1.js'
+import type { Container, Pod, Service, ServicePort } from '../../api/types/core-v1.js'
 import type { Informer, InformerHandler } from '../../client/informer.js'
 import { keyOf } from '../../client/resources.js'
 import { parseTime } from '../../client/time.js'
@@ -86,4 +86,14 @@ export function servicePodHandler(queue: WorkQueue, services: Informer<Service>)
     },
     delete: enqueue,
   }
+}
+
+/** Drops the fields of a cached pod that no endpoint depends on. */
+export function trimToEndpoint(pod: Pod): void {
+  const { containers = [], initContainers = [], hostname, subdomain, nodeName } = pod.spec ?? {}
+  const { phase, podIP, podIPs, conditions } = pod.status ?? {}
+  const portsOf = (list: readonly Container[]) =>
+    list.flatMap(({ name, ports, restartPolicy }) => (ports ? [{ name, ports, restartPolicy }] : []))
+  pod.spec = { containers: portsOf(containers), initContainers: portsOf(initContainers), hostname, subdomain, nodeName }
+  pod.status = { phase, podIP, podIPs, conditions: conditions?.filter(({ type }) => type === 'Ready') }
 }

@@ -116,18 +116,16 @@ export function requestsOf(pods: readonly Pod[], resource: string, only?: string
 }
 
 function requestOf({ metadata, spec }: Pod, resource: string, only: string | undefined): number {
-  const whole = spec?.resources?.requests
+  const requestIn = (requests: Readonly<Record<string, string>> = {}) =>
+    Object.hasOwn(requests, resource) ? requests[resource] : undefined
   const milli = (text: string) => Number(Quantity.parse(text).milliValue())
-  if (whole && only === undefined) {
-    const request = whole[resource]
-    if (request === undefined) throw new CodedError('NoRequest', `missing pod-level request for ${resource} in Pod ${metadata.name}`)
-    return milli(request)
-  }
+  const podLevel = requestIn(spec?.resources?.requests)
+  if (podLevel !== undefined && only === undefined) return milli(podLevel)
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const counted = [...(spec?.containers ?? []), ...sidecars].filter(({ name }) => only === undefined || name === only)
   if (only !== undefined && counted.length === 0) throw new CodedError('NoRequest', `container ${only} not found in Pod ${metadata.name}`)
   return counted.reduce((sum, { name, resources }) => {
-    const request = resources?.requests?.[resource]
+    const request = requestIn(resources?.requests)
     if (request === undefined)
       throw new CodedError('NoRequest', `missing request for ${resource} in container ${name} of Pod ${metadata.name}`)
     return sum + milli(request)

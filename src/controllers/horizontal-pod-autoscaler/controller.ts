@@ -15,7 +15,14 @@ import type {
 import type { Pod } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
-import { type ApiObject, horizontalPodAutoscalers, keyOf, pods as podsResource, resourceType } from '../../client/resources.js'
+import {
+  type ApiObject,
+  horizontalPodAutoscalers,
+  keyOf,
+  pods as podsResource,
+  type ResourceType,
+  resourceType,
+} from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
@@ -25,11 +32,14 @@ import { type Finding, type Memory, remember, sizeOf } from './behavior.js'
 import { proposeFromAll } from './proposals.js'
 
 const periodUsualMs = 15_000
+const scaleAttemptsMax = 5
 
 interface State {
   readonly autoscalers: Informer<HorizontalPodAutoscaler>
   readonly pods: Informer<Pod>
   readonly memories: Map<string, Memory>
+  /** The label selector of each autoscaler's target. */
+  readonly selectors: Map<string, string>
 }
 
 export const horizontalPodAutoscalerController: Controller = {
@@ -51,6 +61,7 @@ export const horizontalPodAutoscalerController: Controller = {
         },
       }),
       memories: new Map(),
+      selectors: new Map(),
     }
     const self = enqueueSelf<HorizontalPodAutoscaler>(kit.queue)
     state.autoscalers.addHandler({
@@ -67,6 +78,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   if (!autoscaler) {
     kit.writes.forget(key)
     state.memories.delete(key)
+    state.selectors.delete(key)
     return undefined
   }
   const status = await scale(kit, state, autoscaler)
@@ -116,7 +128,9 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   } else if (current > maxReplicas) [desired, why] = [maxReplicas, 'Current number of replicas above Spec.MaxReplicas']
   else if (current < minReplicas) [desired, why] = [minReplicas, 'Current number of replicas below Spec.MinReplicas']
   else {
-    const result = await proposeFromAll({ kit, autoscaler, target, pods: state.pods.cache.byIndex('namespace', namespace) })
+    state.selectors.set(key, target.status?.selector ?? '')
+    const selectors = new Map([...state.selectors].filter(([other]) => other.startsWith(`${namespace}/`)))
+    const result = await proposeFromAll({ kit, autoscaler, target, selectors, pods: state.pods.cache.byIndex('namespace', namespace) })
     currentMetrics = result.statuses
     say('ScalingActive', result.active)
     if (result.replicas === undefined) {
@@ -133,7 +147,7 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   status = { ...status, currentReplicas: current, desiredReplicas: desired, currentMetrics }
   if (desired === current) return status
   try {
-    await kit.client.update(scales, { ...target, spec: { replicas: desired } }, { namespace, subresource: 'scale' })
+    await updateScale(kit, scales, target, desired)
   } catch (error) {
     warn('FailedRescale', `New size: ${desired}; reason: ${why}; error: ${messageOf(error)}`)
     const message = `the HPA controller was unable to update the target scale: ${messageOf(error)}`
@@ -145,6 +159,25 @@ async function scale(kit: ControllerKit, state: State, autoscaler: HorizontalPod
   say('AbleToScale', { status: 'True', reason: 'SucceededRescale', message: done })
   state.memories.set(key, remember(state.memories.get(key) ?? memory, now, { changes: [{ at: now, by: desired - current }] }))
   return { ...status, lastScaleTime: formatTime(now) }
+}
+
+/** Retries conflicts: the target's own controller writes its status while the metrics are being fetched. */
+async function updateScale(
+  { client }: ControllerKit,
+  scales: ResourceType<Scale & ApiObject>,
+  target: Scale & ApiObject,
+  replicas: number,
+): Promise<void> {
+  const options = { namespace: target.metadata.namespace ?? '', subresource: 'scale' }
+  let latest = target
+  for (let attempt = 1; ; attempt++)
+    try {
+      await client.update(scales, { ...latest, spec: { replicas } }, options)
+      return
+    } catch (error) {
+      if (!isConflict(error) || attempt === scaleAttemptsMax) throw error
+      latest = await client.get(scales, target.metadata.name, options)
+    }
 }
 
 async function report(

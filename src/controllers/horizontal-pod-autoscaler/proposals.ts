@@ -24,6 +24,8 @@ export interface Question {
   readonly target: Scale
   /** All pods of the namespace. */
   readonly pods: readonly Pod[]
+  /** The last seen selector of each autoscaler of the namespace, by key. */
+  readonly selectors: ReadonlyMap<string, string>
 }
 
 export interface Answer {
@@ -51,25 +53,24 @@ export async function proposeFromAll(question: Question): Promise<Answer> {
   const { kit, autoscaler, target } = question
   const { metrics = [] } = autoscaler.spec
   const selector = target.status?.selector ?? ''
-  if (selector === '') {
-    kit.events.event(autoscaler, 'Warning', 'SelectorRequired', 'selector is required')
-    const active: Finding = { status: 'False', reason: 'InvalidSelector', message: "the HPA target's scale is missing a selector" }
-    return { metric: '', statuses: [], active, failure: 'selector is required' }
-  }
-  const query = parseLabelSelector(selector)
-  const own = question.pods.filter(({ metadata }) => matchesLabels(query, metadata.labels))
+  const own = selectPods(question, selector)
+  if (!Array.isArray(own)) return own
+  // In the order of spec.metrics, with an empty entry for a failed metric: kubectl pairs the two lists by position.
+  const statuses: MetricStatus[] = []
   const proposals: One[] = []
   const failures: { readonly reason: string; readonly message: string; readonly told: string }[] = []
   for (const spec of metrics)
     try {
-      proposals.push(await proposeFrom({ ...question, pods: own }, selector, spec))
+      const proposal = await proposeFrom({ ...question, pods: own }, selector, spec)
+      proposals.push(proposal)
+      statuses.push(proposal.status)
     } catch (error) {
+      statuses.push({ type: '' })
       const reason = `FailedGet${spec.type}Metric`
       const message = messageOf(error)
       kit.events.event(autoscaler, 'Warning', reason, message)
       failures.push({ reason, message, told: `failed to get ${nameOf(spec)} metric value: ${message}` })
     }
-  const statuses = proposals.map(({ status }) => status)
   const best = proposals.reduce<One | undefined>((most, one) => (!most || one.replicas > most.replicas ? one : most), undefined)
   const [first] = failures
   const current = target.spec?.replicas ?? 0
@@ -80,6 +81,33 @@ export async function proposeFromAll(question: Question): Promise<Answer> {
   }
   const message = `the HPA was able to successfully calculate a replica count from ${best.metric}`
   return { replicas: best.replicas, metric: best.metric, statuses, active: { status: 'True', reason: 'ValidMetricFound', message } }
+}
+
+/** The target's pods, or the result for a selector that is missing, invalid or shared with another autoscaler. */
+function selectPods({ kit, autoscaler, pods, selectors }: Question, selector: string): Pod[] | Answer {
+  const reject = (reason: string, failure: string, condition = { reason, message: failure }): Answer => {
+    kit.events.event(autoscaler, 'Warning', reason, failure)
+    return { metric: '', statuses: [], active: { status: 'False', ...condition }, failure }
+  }
+  if (selector === '')
+    return reject('SelectorRequired', 'selector is required', {
+      reason: 'InvalidSelector',
+      message: "the HPA target's scale is missing a selector",
+    })
+  const { matched, error } = matchPods(pods, selector)
+  if (error) return reject('InvalidSelector', `couldn't convert selector into a corresponding internal selector object: ${error}`)
+  const sharing = [...selectors].filter(([, other]) => other !== '' && matchPods(matched, other).matched.length > 0).map(([key]) => key)
+  if (sharing.length <= 1) return matched
+  return reject('AmbiguousSelector', `pods by selector ${selector} are controlled by multiple HPAs: [${sharing.sort().join(' ')}]`)
+}
+
+function matchPods(pods: readonly Pod[], selector: string): { matched: Pod[]; error?: string } {
+  try {
+    const query = parseLabelSelector(selector)
+    return { matched: pods.filter(({ metadata }) => matchesLabels(query, metadata.labels)) }
+  } catch (error) {
+    return { matched: [], error: messageOf(error) }
+  }
 }
 
 function nameOf({ type, resource, containerResource, external }: MetricSpec): string {

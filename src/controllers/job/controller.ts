@@ -2,6 +2,7 @@
  * The Job controller (pkg/controller/job). It carries out what reconcile.ts plans: pods first, then the status, then the
  * finalizers of pods whose uids that status holds. The order is what makes counting survive a crash: see tally.ts.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Job, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
@@ -13,6 +14,7 @@ import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { createDependent, deleteDependent, slowStart } from '../framework/dependents.js'
 import { claim, controllerOf } from '../framework/ownership.js'
+import { pace } from '../framework/pace.js'
 import { matcherOf } from '../framework/selector.js'
 import { mutated } from '../mutants.js'
 import { isTracked, podFor, trackingFinalizer } from './pods.js'
@@ -42,6 +44,7 @@ export const jobController: Controller = {
     state.jobs.addHandler({
       ...enqueueSelf(kit.queue),
       delete(job) {
+        state.records.delete(job.metadata.uid ?? '')
         kit.queue.add(keyOf(job))
         for (const pod of state.pods.cache.byIndex('claim', job.metadata.uid ?? '')) enqueueOrphan(kit, state, pod)
       },
@@ -79,6 +82,7 @@ async function releaseOrphan(kit: ControllerKit, state: State, key: string): Pro
     if (job?.metadata.uid === owner.uid) return undefined
   } else if (owner) return undefined
   await releasePod(kit, key, pods, pod)
+  kit.writes.forget(key)
   return undefined
 }
 
@@ -90,6 +94,8 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   }
   if (job.spec?.managedBy !== undefined && job.spec.managedBy !== ownManager) return undefined
   if (isFinished(job)) {
+    for (const pod of state.pods.cache.byIndex('claim', job.metadata.uid ?? '').filter(isTracked))
+      await releasePod(kit, key, state.pods, pod)
     state.records.delete(job.metadata.uid ?? '')
     return undefined
   }
@@ -108,15 +114,17 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   await report(kit, state, job, plan)
   await Promise.all(plan.release.map((pod) => releasePod(kit, key, state.pods, pod)))
   if (failure !== undefined) throw failure
+  if (plan.create.length + plan.remove.length === 0) await pace(kit, pods.length)
   return plan.againAfterMs === undefined ? undefined : { againAfterMs: plan.againAfterMs }
 }
 
 /** Makes and deletes pods; returns the first failure. */
-async function scale(kit: ControllerKit, { pods }: State, job: Job, { create, remove }: JobPlan): Promise<unknown> {
+async function scale(kit: ControllerKit, { pods }: State, job: Job, { create, remove, removedPodsFail }: JobPlan): Promise<unknown> {
   const key = keyOf(job)
   const removed = await Promise.allSettled(
     remove.map(async (pod) => {
       try {
+        if (!removedPodsFail && isTracked(pod)) await releasePod(kit, key, pods, pod)
         if (await deleteDependent(kit, key, pods, pod))
           kit.events.event(job, 'Normal', 'SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`)
       } catch (error) {

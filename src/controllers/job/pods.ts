@@ -3,12 +3,15 @@ import type { Job, PodFailurePolicyRule } from '../../api/types/batch-v1.js'
 import type { Container, ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { parseTime } from '../../client/time.js'
 import { controllerReference } from '../framework/ownership.js'
-import { podFromTemplate } from '../framework/pods.js'
+import { podCondition, podFromTemplate, sidecarStatuses } from '../framework/pods.js'
 
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking'
 export const indexAnnotation = 'batch.kubernetes.io/job-completion-index'
 export const failureCountAnnotation = 'batch.kubernetes.io/job-index-failure-count'
 export const ignoredFailureCountAnnotation = 'batch.kubernetes.io/job-index-ignored-failure-count'
+
+/** A longer generateName is truncated, which would cut off the index. */
+const generateNameLengthMax = 58
 
 export function isIndexed({ spec }: Job): boolean {
   return spec?.completionMode === 'Indexed'
@@ -30,8 +33,13 @@ export function indexOf({ metadata }: Pod, completions = Number.POSITIVE_INFINIT
   return Number(text) < completions ? Number(text) : undefined
 }
 
+/** Pods of an Indexed Job count only while their index is below spec.completions, which can shrink. */
+export function isCountable(pod: Pod, job: Job): boolean {
+  return !isIndexed(job) || indexOf(pod, completionsOf(job)) !== undefined
+}
+
 export function failureCountOf({ metadata }: Pod, annotation = failureCountAnnotation): number {
-  return Number(metadata.annotations?.[annotation]) || 0
+  return Math.max(0, Number(metadata.annotations?.[annotation]) || 0)
 }
 
 /** Pods are replaced when they have failed, not already when they are being deleted. */
@@ -46,16 +54,17 @@ export function isPodFailed(pod: Pod, job: Job): boolean {
   return pod.metadata.deletionTimestamp !== undefined && pod.status?.phase !== 'Succeeded'
 }
 
-/** When the pod ended, as well as can be told. */
+/** When the pod finished: its last container's exit, else its loss of readiness, else its deletion, else its creation. */
 export function finishedAt(pod: Pod, now: number): number {
-  const times = (pod.status?.containerStatuses ?? [])
-    .map(({ state }) => parseTime(state?.terminated?.finishedAt))
-    .filter((time) => time !== undefined)
-  if (times.length > 0) return Math.max(...times)
-  const deleted = parseTime(pod.metadata.deletionTimestamp)
-  if (deleted !== undefined) return Math.min(now, deleted - Number(pod.metadata.deletionGracePeriodSeconds ?? 0) * 1000)
-  const ready = pod.status?.conditions?.find(({ type }) => type === 'Ready')
-  return parseTime(ready?.lastTransitionTime) ?? now
+  const { metadata, status } = pod
+  const exits = [...(status?.containerStatuses ?? []), ...sidecarStatuses(pod)].map(({ state }) => parseTime(state?.terminated?.finishedAt))
+  if (exits.length > 0 && exits.every((time) => time !== undefined)) return Math.max(...exits)
+  const ready = podCondition(pod, 'Ready')
+  const unreadySince = ready?.status === 'False' ? parseTime(ready.lastTransitionTime) : undefined
+  if (unreadySince !== undefined) return unreadySince
+  const deleted = parseTime(metadata.deletionTimestamp)
+  if (deleted !== undefined) return Math.min(now, deleted - Number(metadata.deletionGracePeriodSeconds ?? 0) * 1000)
+  return parseTime(metadata.creationTimestamp) ?? now
 }
 
 export interface PolicyVerdict {
@@ -104,9 +113,9 @@ export interface PodOrder {
 
 export function podFor(job: Job, { index, failures, ignoredFailures }: PodOrder): Pod {
   const { name, namespace = '' } = job.metadata
-  const prefix = index === undefined ? `${name}-` : `${name}-${index}-`
+  const prefix = index === undefined ? `${name}-` : `${name.slice(0, generateNameLengthMax - `-${index}-`.length)}-${index}-`
   const pod = podFromTemplate(job.spec?.template ?? {}, namespace, prefix, controllerReference(job))
-  pod.metadata.finalizers = [...(pod.metadata.finalizers ?? []), trackingFinalizer]
+  pod.metadata.finalizers = [...new Set([...(pod.metadata.finalizers ?? []), trackingFinalizer])]
   if (index === undefined) return pod
   pod.metadata.annotations = {
     ...pod.metadata.annotations,

@@ -8,7 +8,7 @@
 import type { Job, JobCondition, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { formatTime } from '../../client/time.js'
-import { isPodTerminal } from '../framework/pods.js'
+import { isPodActive, isPodTerminal, isPodTerminating } from '../framework/pods.js'
 import { formatIndexes, parseIndexes } from './intervals.js'
 import {
   completionsOf,
@@ -16,6 +16,7 @@ import {
   finishedAt,
   ignoredFailureCountAnnotation,
   indexOf,
+  isCountable,
   isIndexed,
   isPodFailed,
   isTracked,
@@ -50,6 +51,8 @@ export interface ObservedJob {
 export interface JobPlan {
   readonly create: readonly PodOrder[]
   readonly remove: readonly Pod[]
+  /** Whether the pods in `remove` count as failures. If not, they lose the tracking finalizer before they are deleted. */
+  readonly removedPodsFail: boolean
   readonly status: JobStatus
   /** Pods whose finalizer goes once the status is written. */
   readonly release: readonly Pod[]
@@ -72,11 +75,13 @@ export function planJob(observed: ObservedJob): JobPlan {
   const complete = conditions.find(({ type, status }) => type === 'Complete' && status === 'True')
   const status: JobStatus = {
     ...job.status,
+    // A Job that finishes as it is being suspended keeps its start time.
+    ...(verdict ? { startTime: job.status?.startTime ?? observed.job.status?.startTime } : {}),
     active: tally.active.length,
     ready: tally.ready,
-    terminating: tally.terminating,
+    terminating: tally.terminating.length,
     ...counting.status,
-    ...(failedIndexes ? { failedIndexes: formatIndexes(failedIndexes) || undefined } : {}),
+    ...(failedIndexes ? { failedIndexes: formatIndexes(failedIndexes) } : {}),
     conditions,
     ...(complete ? { completionTime: job.status?.completionTime ?? formatTime(now) } : {}),
   }
@@ -84,6 +89,7 @@ export function planJob(observed: ObservedJob): JobPlan {
   return {
     create: scale.create,
     remove: scale.remove,
+    removedPodsFail: verdict?.type === 'FailureTarget',
     status,
     release: counting.release,
     record,
@@ -170,10 +176,12 @@ function countPods(
       if (!indexed) uidsSucceeded.push(uid)
       else if (index !== undefined) completedNow.add(index)
       release.push(pod)
-    } else if (isPodFailed(pod, job)) {
+    } else if (!isCountable(pod, job)) {
+      if (going || !isPodActive(pod)) release.push(pod)
+    } else if (isPodFailed(pod, job) || (verdict?.type === 'FailureTarget' && isPodTerminating(pod))) {
       if (!tally.ignored.has(pod)) uidsFailed.push(uid)
       release.push(pod)
-    } else if (going) release.push(pod)
+    } else if (going || (verdict && isPodTerminating(pod))) release.push(pod)
   }
   const uncounted = {
     ...(uidsSucceeded.length > 0 ? { succeeded: uidsSucceeded } : {}),
@@ -237,31 +245,31 @@ function scaleJob(
   const completions = completionsOf(job)
   let want = parallelism
   if (completions !== undefined) want = Math.max(0, Math.min(parallelism, completions - tally.succeeded - (failedIndexes?.size ?? 0)))
-  else if (tally.succeeded > 0) want = Math.min(active.length, parallelism)
-  const stray = isIndexed(job) ? strayPods(active, tally, failedIndexes, completions ?? 0) : []
-  const surplus = active.length - want
-  const rest = active.filter((pod) => !stray.includes(pod))
-  const remove = [...stray, ...leastUseful(rest).slice(0, Math.max(0, surplus - stray.length))].slice(0, podsPerStepMax)
+  else if (tally.succeeded > 0) want = active.length
+  const stray = new Set(isIndexed(job) ? strayPods(leastUseful(active).reverse(), tally, failedIndexes, completions ?? 0) : [])
+  const surplus = active.length - stray.size - want
+  const excess = surplus > 0 ? leastUseful(active.filter((pod) => !stray.has(pod))).slice(0, surplus) : []
+  const remove = [...stray, ...excess].slice(0, podsPerStepMax)
   if (remove.length > 0) return { create: [], remove }
-  const missing = Math.min(podsPerStepMax, want - active.length - (replacesOnlyFailed(job) ? tally.terminating : 0))
+  const missing = Math.min(podsPerStepMax, want - active.length - (replacesOnlyFailed(job) ? tally.terminating.length : 0))
   if (missing <= 0) return nothing
   if (failedIndexes) return createPerIndex(job, tally, failedIndexes, missing, now)
   const waitMs = record.failures > 0 ? record.lastAt + backoffMs(record.failures) - now : 0
   if (waitMs > 0) return { ...nothing, waitMs }
   if (!isIndexed(job)) return { create: Array.from({ length: missing }, () => ({})), remove: [] }
-  return {
-    create: pendingIndexes(job, tally, new Set())
-      .slice(0, missing)
-      .map((index) => ({ index })),
-    remove: [],
+  const create: PodOrder[] = []
+  for (const index of pendingIndexes(job, tally, new Set())) {
+    if (create.length === missing) break
+    create.push({ index })
   }
+  return { create, remove: [] }
 }
 
 function backoffMs(failures: number): number {
   return Math.min(backoffMsMax, backoffMsMin * 2 ** (failures - 1))
 }
 
-/** Pods of an indexed job without a valid index, of one that is done, or beside another of the same index. */
+/** Pods of an indexed job without a valid index, of one that is done, or with the same index as an earlier pod of `active`. */
 function strayPods(active: readonly Pod[], tally: Tally, failedIndexes: ReadonlySet<number> | undefined, completions: number): Pod[] {
   const seen = new Set<number>()
   return active.filter((pod) => {
@@ -282,14 +290,12 @@ function leastUseful(pods: readonly Pod[]): Pod[] {
   return [...pods].sort((a, b) => weight(a) - weight(b) || (born(a) > born(b) ? -1 : born(a) < born(b) ? 1 : 0))
 }
 
-function pendingIndexes(job: Job, tally: Tally, failed: ReadonlySet<number>): number[] {
+function* pendingIndexes(job: Job, tally: Tally, failed: ReadonlySet<number>): Generator<number> {
   const completions = completionsOf(job) ?? 0
   const taken = new Set(tally.active.map((pod) => indexOf(pod, completions)))
-  if (replacesOnlyFailed(job)) for (const pod of tally.newFailed) if (!isPodTerminal(pod)) taken.add(indexOf(pod, completions))
-  const pending: number[] = []
+  if (replacesOnlyFailed(job)) for (const pod of tally.terminating) taken.add(indexOf(pod, completions))
   for (let index = 0; index < completions; index++)
-    if (!taken.has(index) && !tally.completedIndexes.has(index) && !failed.has(index)) pending.push(index)
-  return pending
+    if (!taken.has(index) && !tally.completedIndexes.has(index) && !failed.has(index)) yield index
 }
 
 /** Pods for pending indexes, each held back by its own index's failures. */

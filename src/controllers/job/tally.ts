@@ -17,12 +17,12 @@ import type { Pod } from '../../api/types/core-v1.js'
 import { assert } from '../../base/assert.js'
 import { isPodActive, isPodReady, isPodTerminating } from '../framework/pods.js'
 import { parseIndexes } from './intervals.js'
-import { completionsOf, indexOf, isIndexed, isPodFailed, isTracked, judgeFailure } from './pods.js'
+import { completionsOf, indexOf, isCountable, isIndexed, isPodFailed, isTracked, judgeFailure } from './pods.js'
 
 export interface Tally {
   readonly active: readonly Pod[]
   readonly ready: number
-  readonly terminating: number
+  readonly terminating: readonly Pod[]
   /** Ended, still tracked, in neither counter nor uids yet. */
   readonly newSucceeded: readonly Pod[]
   readonly newFailed: readonly Pod[]
@@ -47,7 +47,7 @@ export function tallyPods(job: Job, pods: readonly Pod[]): Tally {
   const trackedUids = new Set(tracked.map(({ metadata }) => metadata.uid ?? ''))
   const { succeeded: uidsSucceeded = [], failed: uidsFailed = [] } = status.uncountedTerminatedPods ?? {}
   const noted = new Set([...uidsSucceeded, ...uidsFailed])
-  const fresh = tracked.filter(({ metadata }) => !noted.has(metadata.uid ?? ''))
+  const fresh = tracked.filter((pod) => !noted.has(pod.metadata.uid ?? '') && isCountable(pod, job))
   const newSucceeded = fresh.filter((pod) => pod.status?.phase === 'Succeeded')
   const newFailed = fresh.filter((pod) => isPodFailed(pod, job))
   const ignored = new Set(newFailed.filter((pod) => judgeFailure(job, pod)?.action === 'Ignore'))
@@ -68,7 +68,7 @@ export function tallyPods(job: Job, pods: readonly Pod[]): Tally {
   return {
     active,
     ready: active.filter(isPodReady).length,
-    terminating: pods.filter(isPodTerminating).length,
+    terminating: pods.filter(isPodTerminating),
     newSucceeded,
     newFailed,
     ignored,

@@ -55,7 +55,7 @@ function failureOf(job: Job, tally: Tally, now: number): Why | undefined {
     if (verdict?.action === 'FailJob') return ['PodFailurePolicy', verdict.message]
   }
   const limit = job.spec?.backoffLimit ?? 6
-  if (tally.failed > limit || restartsExceed(job, tally.active, limit))
+  if (tally.failed > limit || restartsExceed(job, [...tally.active, ...tally.terminating], limit))
     return ['BackoffLimitExceeded', 'Job has reached the specified backoff limit']
   const left = deadlineMs(job, now)
   if (left !== undefined && left <= 0) return ['DeadlineExceeded', 'Job was active longer than specified deadline']
@@ -98,7 +98,7 @@ function successOf(job: Job, tally: Tally): Why | undefined {
     completions === undefined
       ? tally.succeeded > 0 && tally.active.length === 0
       : tally.succeeded >= completions && tally.active.length === 0
-  return complete && !job.spec?.suspend ? ['CompletionsReached', 'Reached expected number of succeeded pods'] : undefined
+  return complete ? ['CompletionsReached', 'Reached expected number of succeeded pods'] : undefined
 }
 
 /** Ordinal of the first rule of the job's successPolicy that `completed` fulfils. */
@@ -109,7 +109,7 @@ export function matchSuccessPolicy(job: Job, completed: ReadonlySet<number>): nu
     if (succeededIndexes === undefined) return succeededCount !== undefined && completed.size >= succeededCount
     const wanted = parseIndexes(succeededIndexes, completions)
     const met = [...wanted].filter((index) => completed.has(index)).length
-    return succeededCount === undefined ? met === wanted.size : met >= succeededCount
+    return wanted.size > 0 && met >= Math.min(wanted.size, succeededCount ?? wanted.size)
   })
   return at < 0 ? undefined : at
 }

@@ -3,6 +3,7 @@
  * keep pods off or drive them away (pkg/controller/nodelifecycle). A sign of life is a change of the node's Lease or of
  * the heartbeat in its Ready condition, timed by our own clock: clocks of nodes are not trusted.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, Pod } from '../../api/types/core-v1.js'
@@ -13,15 +14,16 @@ import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
 import { podCondition } from '../framework/pods.js'
 import {
-  evictionRateOf,
   graceMs,
   nodeCondition,
+  outdatedLabels,
   silentConditions,
   startupGraceMs,
   wantedNoExecute,
   wantedTaints,
-  zoneOf,
+  withoutEvictionTaints,
 } from './reconcile.js'
+import { Zones, zoneOf } from './zones.js'
 
 /** Milliseconds between looks at a node (--node-monitor-period). */
 const monitorPeriodMs = 5000
@@ -35,6 +37,7 @@ interface State {
   readonly signs: Map<string, { sign: string; at: number }>
   /** When a node of a zone last got a NoExecute taint. */
   readonly lastEviction: Map<string, number>
+  readonly zones: Zones
 }
 
 export const nodeLifecycleController: Controller = {
@@ -51,20 +54,42 @@ export const nodeLifecycleController: Controller = {
       leases: kit.watch(leasesResource, { select: { namespace: leaseNamespace } }),
       signs: new Map(),
       lastEviction: new Map(),
+      zones: new Zones(),
     }
     state.nodes.addHandler(enqueueSelf(kit.queue))
     state.nodes.addHandler({
-      add: (node) =>
-        kit.events.event(
-          nodeReference(node),
-          'Normal',
-          'RegisteredNode',
-          `Node ${node.metadata.name} event: Registered Node ${node.metadata.name} in Controller`,
-        ),
-      delete: ({ metadata }) => void state.signs.delete(metadata.uid ?? ''),
+      add(node) {
+        updateZones(kit, state, undefined, node)
+        recordNodeEvent(kit, node, 'RegisteredNode', `Registered Node ${node.metadata.name} in Controller`)
+      },
+      update: (old, node) => updateZones(kit, state, old, node),
+      delete(node) {
+        updateZones(kit, state, node, undefined)
+        state.signs.delete(node.metadata.uid ?? '')
+        recordNodeEvent(kit, node, 'RemovingNode', `Removing Node ${node.metadata.name} from Controller`)
+      },
     })
     return (key) => reconcile(kit, state, key)
   },
+}
+
+function updateZones(
+  { context, queue }: ControllerKit,
+  { zones, nodes, signs }: State,
+  old: Node | undefined,
+  node: Node | undefined,
+): void {
+  const wasDisrupted = zones.allDisrupted
+  if (old) zones.count(old, -1)
+  if (node) zones.count(node, 1)
+  if (zones.allDisrupted === wasDisrupted) return
+  // The outage is over: every node gets a full grace period to report again.
+  if (wasDisrupted) for (const sign of signs.values()) sign.at = context.clock.monotonic()
+  else for (const { metadata } of nodes.cache.list()) queue.add(metadata.name)
+}
+
+function recordNodeEvent({ events }: ControllerKit, node: Node, reason: string, message: string): void {
+  events.event(nodeReference(node), 'Normal', reason, `Node ${node.metadata.name} event: ${message}`)
 }
 
 /** Events of nodes name them by name where others have the uid, as kubelets do. */
@@ -79,7 +104,9 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
     return undefined
   }
   const was = nodeCondition(node, 'Ready')?.status
-  if (isSilent(kit, state, node)) {
+  const isFirstCheck = !state.signs.has(node.metadata.uid ?? '')
+  const silent = isSilent(kit, state, node)
+  if (silent) {
     const conditions = silentConditions(node, kit.now())
     if (conditions) {
       node = await kit.client.updateStatus(nodesResource, { ...node, status: { ...node.status, conditions } })
@@ -89,8 +116,10 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const is = nodeCondition(node, 'Ready')?.status
   if (was === 'True' && is !== 'True')
     kit.events.event(nodeReference(node), 'Normal', 'NodeNotReady', `Node ${key} status is now: NodeNotReady`)
-  if (is !== undefined && is !== 'True') await markPodsNotReady(kit, state, node)
-  await taint(kit, state, node)
+  // A kubelet that still reports owns the readiness of its pods, even on a NotReady node.
+  if ((silent || isFirstCheck) && is !== undefined && is !== 'True') await markPodsNotReady(kit, state, node)
+  // After a change of readiness, wait until the watch event has updated the zone's counts.
+  if (is === was) await taint(kit, state, node)
   return { againAfterMs: kit.settings.nodeMonitorMs ?? monitorPeriodMs }
 }
 
@@ -126,7 +155,7 @@ async function markPodsNotReady(kit: ControllerKit, { pods }: State, node: Node)
         await kit.client.updateStatus(podsResource, { ...pod, status: { ...pod.status, conditions } }, namespace ? { namespace } : {}),
       )
     } catch (error) {
-      if (isNotFound(error) || isConflict(error)) kit.context.log.debug('pod changed meanwhile', { pod: name })
+      if (isNotFound(error) || isConflict(error)) kit.context.log.debug('pod changed before it could be marked not ready', { pod: name })
       else throw error
     }
   }
@@ -134,21 +163,19 @@ async function markPodsNotReady(kit: ControllerKit, { pods }: State, node: Node)
 
 async function taint(kit: ControllerKit, state: State, node: Node): Promise<void> {
   const mayEvict = wantedNoExecute(node) !== undefined && takeEviction(kit, state, node)
-  const taints = wantedTaints(node, mayEvict, kit.now())
-  if (semanticallyEqual(taints, node.spec?.taints)) return
-  const patch = { metadata: { resourceVersion: node.metadata.resourceVersion }, spec: { taints } }
+  const wanted = wantedTaints(node, mayEvict, kit.now())
+  const taints = state.zones.allDisrupted ? withoutEvictionTaints(wanted) : wanted
+  const labels = outdatedLabels(node)
+  if (semanticallyEqual(taints, node.spec?.taints) && Object.keys(labels).length === 0) return
+  const patch = { metadata: { resourceVersion: node.metadata.resourceVersion, labels }, spec: { taints } }
   kit.writes.wrote(node.metadata.name, state.nodes, await kit.client.patch(nodesResource, node.metadata.name, 'merge', patch))
 }
 
 /** Whether the zone's rate lets one more node have a NoExecute taint now; if so, its turn is taken. */
-function takeEviction({ context, settings }: ControllerKit, { nodes, lastEviction }: State, node: Node): boolean {
+function takeEviction({ context, settings }: ControllerKit, { zones, lastEviction }: State, node: Node): boolean {
   if (node.spec?.taints?.some(({ key, effect }) => effect === 'NoExecute' && key === wantedNoExecute(node))) return false
   const zone = zoneOf(node)
-  const rate = evictionRateOf(
-    zone,
-    nodes.cache.list().map((one) => (one.metadata.uid === node.metadata.uid ? node : one)),
-    settings.eviction,
-  )
+  const rate = zones.evictionRate(zone, settings.eviction)
   const now = context.clock.monotonic()
   if (rate === 0 || now - (lastEviction.get(zone) ?? Number.NEGATIVE_INFINITY) < 1000 / rate) return false
   lastEviction.set(zone, now)

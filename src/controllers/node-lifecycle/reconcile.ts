@@ -1,10 +1,9 @@
 /**
- * What a node's silence means (pkg/controller/nodelifecycle): which conditions become Unknown, which taints it is to
- * bear, and whether its zone is in a state in which pods should be moved at all. Pure.
+ * What a node's silence means (pkg/controller/nodelifecycle): which conditions become Unknown, and which taints and
+ * labels the node should have. Pure.
  */
 import type { Node, NodeCondition, Taint } from '../../api/types/core-v1.js'
 import { formatTime } from '../../client/time.js'
-import type { EvictionSettings } from '../framework/settings.js'
 import { sameTaint, taintKeys } from '../framework/taints.js'
 
 /** Milliseconds without a sign of life before a node is Unknown (--node-monitor-grace-period, 1.32 and later). */
@@ -95,25 +94,17 @@ export function wantedTaints(node: Node, mayEvict: boolean, now: number): Taint[
   return [...kept, ...added]
 }
 
-export type ZoneState = 'Normal' | 'PartialDisruption' | 'FullDisruption'
-
-export function zoneOf({ metadata }: Node): string {
-  return `${metadata.labels?.['topology.kubernetes.io/region'] ?? ''}/${metadata.labels?.['topology.kubernetes.io/zone'] ?? ''}`
+/** The deprecated beta labels that are missing or differ from their stable counterparts. */
+export function outdatedLabels({ metadata: { labels = {} } }: Node): Record<string, string> {
+  const outdated: Record<string, string> = {}
+  for (const key of ['kubernetes.io/os', 'kubernetes.io/arch']) {
+    const value = labels[key]
+    if (value !== undefined && labels[`beta.${key}`] !== value) outdated[`beta.${key}`] = value
+  }
+  return outdated
 }
 
-export function zoneState(nodes: readonly Node[], { unhealthyPart = 0.55 }: EvictionSettings = {}): ZoneState {
-  const unready = nodes.filter((node) => nodeCondition(node, 'Ready')?.status !== 'True').length
-  if (unready === nodes.length && unready > 0) return 'FullDisruption'
-  return unready > 2 && unready / nodes.length >= unhealthyPart ? 'PartialDisruption' : 'Normal'
-}
-
-/** Nodes a second of this zone that may get a NoExecute taint. With every zone disrupted it is ourselves who are cut off: none. */
-export function evictionRateOf(zone: string, nodes: readonly Node[], settings: EvictionSettings = {}): number {
-  const { rate = 0.1, secondaryRate = 0.01, smallZoneNodes = 50 } = settings
-  const zones = new Map<string, Node[]>()
-  for (const node of nodes) zones.set(zoneOf(node), [...(zones.get(zoneOf(node)) ?? []), node])
-  if ([...zones.values()].every((members) => zoneState(members, settings) === 'FullDisruption')) return 0
-  const members = zones.get(zone) ?? []
-  if (zoneState(members, settings) !== 'PartialDisruption') return rate
-  return members.length > smallZoneNodes ? secondaryRate : 0
+/** `taints` without the NoExecute taints that this controller manages. */
+export function withoutEvictionTaints(taints: readonly Taint[]): Taint[] {
+  return taints.filter(({ key, effect }) => effect !== 'NoExecute' || !noExecuteKeys.has(key))
 }

@@ -18,7 +18,7 @@ export const persistentVolumeBinderController: Controller = {
     const binder: ClaimBinder = {
       kit,
       claims: kit.watch(persistentVolumeClaims),
-      volumes: kit.watch(persistentVolumes),
+      volumes: kit.watch(persistentVolumes, { indexes: { claim: ({ spec }) => (spec?.claimRef?.uid ? [spec.claimRef.uid] : []) } }),
       classes: kit.watch(storageClasses),
     }
     const { claims, volumes, classes } = binder
@@ -29,8 +29,8 @@ export const persistentVolumeBinderController: Controller = {
     claims.addHandler({
       add: ({ metadata }) => kit.queue.add(`claim ${metadata.namespace}/${metadata.name}`),
       update: (_old, { metadata }) => kit.queue.add(`claim ${metadata.namespace}/${metadata.name}`),
-      delete: ({ spec }) => {
-        if (spec?.volumeName) kit.queue.add(`volume ${spec.volumeName}`)
+      delete: ({ metadata }) => {
+        for (const volume of volumes.cache.byIndex('claim', metadata.uid ?? '')) kit.queue.add(`volume ${volume.metadata.name}`)
       },
     })
     volumes.addHandler({

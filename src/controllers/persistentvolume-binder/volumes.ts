@@ -12,6 +12,9 @@ import { deletionFinalizer, hostPathProvisioner, provisionedByAnnotation } from 
 export async function syncVolume(binder: Binder, key: string, volume: PersistentVolume): Promise<void> {
   const { kit } = binder
   const { claimRef } = volume.spec ?? {}
+  // After a change from Delete to Retain nothing else would remove the finalizer. The write queues the volume again.
+  if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' && volume.metadata.finalizers?.includes(deletionFinalizer))
+    return void (await removeFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
   if (!claimRef?.uid) return void (await setVolumePhase(binder, key, volume, 'Available'))
   const claim = await claimOf(binder, volume)
   if (!claim) return release(binder, key, volume)
@@ -34,6 +37,7 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
     } else kit.queue.add(`claim ${claimRef.namespace}/${claimRef.name}`)
     return
   }
+  if (claim.status?.phase !== 'Bound') kit.queue.add(`claim ${claimRef.namespace}/${claimRef.name}`)
   if (volumeName === volume.metadata.name) return void (await setVolumePhase(binder, key, volume, 'Bound'))
   // Made for a claim that was served by another in the meantime, or chosen for it.
   if (volume.metadata.annotations?.[provisionedByAnnotation] && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
@@ -59,7 +63,7 @@ async function release(binder: Binder, key: string, volume: PersistentVolume): P
   if (policy === 'Retain') return
   const provisioner = volume.metadata.annotations?.[provisionedByAnnotation]
   // An external provisioner deletes what it made.
-  if (policy === 'Delete' && provisioner && provisioner !== hostPathProvisioner) return
+  if (policy === 'Delete' && (volume.spec?.csi || (provisioner && provisioner !== hostPathProvisioner))) return
   if (policy === 'Recycle') return fail(binder, key, released, 'VolumeFailedRecycle', 'No recycler plugin found for the volume!')
   const { volumeDirectory = '' } = binder.kit.settings
   const path = volume.spec?.hostPath?.path ?? ''

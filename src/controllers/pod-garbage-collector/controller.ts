@@ -2,8 +2,10 @@
  * The garbage collector of pods (pkg/controller/podgc): deletes what no kubelet will: pods of nodes that are gone or out
  * of service, those that ended before they had a node, and the oldest ended ones once there are too many.
  */
+
+import { ApiError } from '../../api/meta/status.js'
 import type { Node } from '../../api/types/core-v1.js'
-import { nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
+import { keyOf, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit } from '../framework/controller.js'
 import { deleteDependent } from '../framework/dependents.js'
@@ -30,8 +32,8 @@ export const podGarbageCollectorController: Controller = {
     const nodes = kit.watch(nodesResource)
     const pods = kit.watch(podsResource, {
       trim(pod) {
-        const { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp } = pod.metadata
-        pod.metadata = { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp }
+        const { name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp } = pod.metadata
+        pod.metadata = { name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp }
         pod.spec = { containers: [], nodeName: pod.spec?.nodeName }
         pod.status = { phase: pod.status?.phase, reason: pod.status?.reason }
       },
@@ -45,9 +47,15 @@ export const podGarbageCollectorController: Controller = {
       const lostNodes = await lostOf(kit, missing)
       const { podsEndedMax: endedMax = endedMaxDefault } = kit.settings
       for (const { pod, lost } of podsToCollect({ pods: all, nodeOf: nodes.cache.get, lostNodes, endedMax })) {
-        // Nobody else will say that it runs no more.
-        if (!isPodTerminal(pod)) await announceDisruption(kit, pod, lost ? nodeGone : undefined, 'Failed')
-        await deleteDependent(kit, sweep, pods, pod, { gracePeriodSeconds: 0 })
+        try {
+          // No kubelet is left to report that the pod stopped.
+          if (!isPodTerminal(pod)) await announceDisruption(kit, pod, lost ? nodeGone : undefined, 'Failed')
+          await deleteDependent(kit, sweep, pods, pod, { gracePeriodSeconds: 0 })
+        } catch (error) {
+          if (!(error instanceof ApiError)) throw error
+          // A webhook that protects one pod must not block the collection of the others.
+          kit.context.log.warn('failed to delete pod', { pod: keyOf(pod), error: error.message })
+        }
       }
       return { againAfterMs: periodMs }
     }

@@ -5,25 +5,29 @@
  * A count is exact. The quota is read first, then what it counts; whoever is charged in between changes the quota, the
  * write is refused, and the count begins anew. Nothing is watched while no quota asks for it.
  */
+
 import { canonicalJson, semanticallyEqual } from '../../api/meta/equality.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Amounts } from '../../api/quota/pod-amounts.js'
 import { add } from '../../api/quota/pod-amounts.js'
 import { isInScopes, quotaUsage } from '../../api/quota/usage.js'
-import type { ResourceQuota } from '../../api/types/core-v1.js'
+import type { PersistentVolumeClaimSpec, PersistentVolumeClaimStatus, PodSpec, ResourceQuota } from '../../api/types/core-v1.js'
 import { discover } from '../../client/discovery.js'
 import { byNamespace } from '../../client/indexer.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import { type ApiObject, keyOf, type ResourceType, resourceQuotas, splitKey } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
+import { pace } from '../framework/pace.js'
 import { countedFor, type GroupResource, isMeasured } from './counted.js'
 
 /** Milliseconds after which every quota is counted again (--resource-quota-sync-period); pods stuck in their end are let go then. */
 const resyncMs = 300_000
 /** Milliseconds after which a resource that nobody serves is looked for again. */
 const unservedRetryMs = 30_000
+/** The cost of listing an object from the API server, in reads of a cached object. */
+const listCost = 5
 
 /** What is kept of a counted object: its name, and what it counts for as a text to compare. */
 interface Counted extends ApiObject {
@@ -64,6 +68,7 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
   const hard = quota.spec?.hard ?? {}
   const used: Record<string, string> = {}
   let unserved = false
+  let listed = 0
   for (const [resource, names] of byResource(Object.keys(hard))) {
     const served = await monitor(kit, state, resource)
     const items = served && (await kit.client.list(served, { namespace, metadataOnly: !isMeasured(resource) }).catch(ignoreNotFound))?.items
@@ -73,11 +78,13 @@ async function reconcile(kit: ControllerKit, state: State, key: string): Promise
       for (const one of names) used[one] = quota.status?.used?.[one] ?? '0'
       continue
     }
+    listed += items.length
     const total = totalOf(kit, quota, resource, items)
     for (const one of names) used[one] = String(total.get(one) ?? Quantity.zero)
   }
   if (!quota.status?.used || !semanticallyEqual(quota.status, { hard, used }))
     await kit.client.updateStatus(resourceQuotas, { ...quota, status: { hard, used } })
+  await pace(kit, listed * listCost)
   return { againAfterMs: unserved ? unservedRetryMs : resyncMs }
 }
 
@@ -139,9 +146,11 @@ function reduce(kit: ControllerKit, resource: GroupResource, object: Counted): v
   const whole = object as Counted & KubeObject
   const { name, namespace, uid, resourceVersion } = object.metadata
   const usage = [...quotaUsage(countedKind(resource), whole, kit.now())].map(([key, amount]) => [key, String(amount)])
-  // A deadline moves a pod from one scope to another.
-  const { activeDeadlineSeconds } = (whole['spec'] ?? {}) as { readonly activeDeadlineSeconds?: number }
-  const counts = canonicalJson([usage, activeDeadlineSeconds !== undefined])
+  // A deadline moves a pod between scopes, and an attributes class moves a claim.
+  const spec = (whole['spec'] ?? {}) as PodSpec & PersistentVolumeClaimSpec
+  const status = (whole['status'] ?? {}) as PersistentVolumeClaimStatus
+  const classes = [spec.volumeAttributesClassName, status.currentVolumeAttributesClassName, status.modifyVolumeStatus]
+  const counts = canonicalJson([usage, spec.activeDeadlineSeconds !== undefined, classes])
   for (const field of Object.keys(whole)) if (field !== 'kind' && field !== 'apiVersion' && field !== 'metadata') delete whole[field]
   object.metadata = { name, namespace, uid, resourceVersion }
   object.counts = counts

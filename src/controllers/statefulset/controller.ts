@@ -2,6 +2,7 @@
  * The StatefulSet controller (pkg/controller/statefulset): pods that keep name, host name and storage. It finds out which
  * revision is the present one, lets reconcile.ts plan one step, carries it out (members.ts) and reports.
  */
+
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/types/apps-v1.js'
 import {
   controllerRevisions,
@@ -15,6 +16,7 @@ import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '
 import { claimable, claimIndexes, dependentHandler, namespaceIndexes } from '../framework/dependent-handler.js'
 import { deleteDependent } from '../framework/dependents.js'
 import { claim } from '../framework/ownership.js'
+import { pace } from '../framework/pace.js'
 import { createRevision, isRevisionOf, renumberRevision, sortRevisions } from '../framework/revisions.js'
 import { matcherOf } from '../framework/selector.js'
 import { templateHash } from '../framework/template-hash.js'
@@ -86,8 +88,11 @@ async function reconcile(kit: ControllerKit, caches: Caches, key: string): Promi
   if (failure !== undefined) throw failure
   const live = new Set([revisions.current.metadata.name, revisions.update.metadata.name, ...pods.map(revisionOf)])
   const past = history.filter(({ metadata }) => !live.has(metadata.name))
-  for (const revision of sortRevisions(past).slice(0, Math.max(0, past.length - (set.spec?.revisionHistoryLimit ?? 10))))
+  const limit = set.spec?.revisionHistoryLimit ?? 10
+  // A negative limit keeps every revision.
+  for (const revision of sortRevisions(past).slice(0, limit < 0 ? 0 : Math.max(0, past.length - limit)))
     await deleteDependent(kit, key, caches.revisions, revision)
+  if (set.spec?.podManagementPolicy === 'Parallel') await pace(kit, pods.length)
   return plan.againAfterMs === undefined ? undefined : { againAfterMs: plan.againAfterMs }
 }
 

@@ -61,9 +61,10 @@ export function planStatefulSet(observed: Observed): Plan {
     const ordinal = ordinalOf(set, pod)
     return ordinal === undefined ? [] : [{ pod, ordinal }]
   })
+  const byOrdinal = new Map(found.map(({ ordinal, pod }) => [ordinal, pod]))
   const members: Member[] = Array.from({ length: replicasOf(set) }, (_, i) => {
     const ordinal = startOrdinal(set) + i
-    return { ordinal, pod: found.find((one) => one.ordinal === ordinal)?.pod }
+    return { ordinal, pod: byOrdinal.get(ordinal) }
   })
   const surplus = found.filter(({ ordinal }) => !isInRange(set, ordinal)).sort((a, b) => b.ordinal - a.ordinal)
   const status = statusOf(observed)

@@ -2,7 +2,6 @@
 import type { Node, Taint } from '../../api/types/core-v1.js'
 import { keyOf, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
-import { isPodTerminal } from '../framework/pods.js'
 import { createTimedEviction } from '../framework/timed-eviction.js'
 import { evictionTime } from './reconcile.js'
 
@@ -42,8 +41,7 @@ export const taintEvictionController: Controller = {
       const pod = pods.cache.get(key)
       const node = pod?.spec?.nodeName ? nodes.cache.get(pod.spec.nodeName) : undefined
       const seen = (taint: Taint) => firstSeen.get(node?.metadata.name ?? '')?.get(idOf(taint)) ?? 0
-      const at =
-        pod && node && !pod.metadata.deletionTimestamp && !isPodTerminal(pod) ? evictionTime(pod, node.spec?.taints ?? [], seen) : undefined
+      const at = pod && node && !pod.metadata.deletionTimestamp ? evictionTime(pod, node.spec?.taints ?? [], seen) : undefined
       return evict(key, at)
     }
   },

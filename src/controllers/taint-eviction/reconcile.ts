@@ -1,6 +1,8 @@
 /** Whether and when NoExecute taints drive a pod from its node (pkg/controller/tainteviction), pure. */
+
 import type { Pod, Taint } from '../../api/types/core-v1.js'
 import { parseTime } from '../../client/time.js'
+import { podCondition } from '../framework/pods.js'
 import { tolerates } from '../framework/taints.js'
 
 /**
@@ -13,12 +15,14 @@ export function evictionTime(pod: Pod, taints: readonly Taint[], firstSeen: (tai
   const noExecute = taints.filter(({ effect }) => effect === 'NoExecute')
   if (noExecute.length === 0) return undefined
   const tolerations = pod.spec?.tolerations ?? []
-  const used = noExecute.map((taint) => tolerations.filter((toleration) => tolerates(toleration, taint)))
-  if (used.some((list) => list.length === 0)) return 0
-  const seconds = used.flat().flatMap(({ tolerationSeconds }) => (tolerationSeconds === undefined ? [] : [Number(tolerationSeconds)]))
+  // Only the first toleration that matches a taint counts.
+  const used = noExecute.map((taint) => tolerations.find((toleration) => tolerates(toleration, taint)))
+  if (used.includes(undefined)) return 0
+  const seconds = used.flatMap((one) => (one?.tolerationSeconds === undefined ? [] : [Number(one.tolerationSeconds)]))
   if (seconds.length === 0) return undefined
   const since = Math.max(
     parseTime(pod.metadata.creationTimestamp) ?? 0,
+    parseTime(podCondition(pod, 'PodScheduled')?.lastTransitionTime) ?? 0,
     ...noExecute.map((taint) => parseTime(taint.timeAdded) ?? firstSeen(taint)),
   )
   return since + Math.max(0, Math.min(...seconds)) * 1000
