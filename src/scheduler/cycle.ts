@@ -2,7 +2,9 @@
  * One pod's scheduling cycle: from a pod to a node it may have, or to why it has none. Pure of waiting: it is one turn.
  * kube-scheduler schedule_one.go. Read next: binding.ts.
  */
+
 import type { Random } from '../base/random.js'
+import { type CandidateReview, candidateReview } from './framework/candidates.js'
 import { CycleState } from './framework/cycle-state.js'
 import { Diagnosis } from './framework/fit-error.js'
 import type { NodeInfo } from './framework/node-info.js'
@@ -35,98 +37,115 @@ export interface Search {
   readonly among?: Pick<Snapshot, 'nodes' | 'get'>
   /** PostFilter is not asked to make room. */
   readonly withoutPostFilter?: boolean
+  /** The extenders' result for a node that passed the Filter plugins. */
+  readonly extraFilter?: (node: string) => Status
+  /** Added to the plugins' scores, by node. */
+  readonly extraScores?: ReadonlyMap<string, number>
+  readonly reviewCandidates?: CandidateReview
 }
 
 export interface CycleOptions {
   readonly random: Random
   /** 0: decided by the number of nodes. */
   readonly percentageOfNodesToScore: number
+  /** Overrides, by scheduler name. */
+  readonly profilePercentages?: ReadonlyMap<string, number | undefined>
 }
 
 export interface Scheduler {
   schedule(framework: Framework, pod: PodInfo, snapshot: Snapshot, search?: Search): Decision
+  /** The nodes that pass the Filter plugins, as many as schedule() would score. */
+  feasibleNodes(framework: Framework, pod: PodInfo, snapshot: Snapshot): readonly NodeInfo[]
 }
 
 /** A cycle runner; it remembers only where its search for nodes left off. */
-export function createCycle({ random, percentageOfNodesToScore }: CycleOptions): Scheduler {
+export function createCycle({ random, percentageOfNodesToScore, profilePercentages }: CycleOptions): Scheduler {
   let startIndex = 0
 
-  /** Filters `nodes` from where the last search ended, until enough fit. */
-  function findFeasible(
-    framework: Framework,
-    state: CycleState,
-    pod: PodInfo,
-    nodes: readonly NodeInfo[],
-    diagnosis: Diagnosis,
-  ): NodeInfo[] | Status {
-    const wanted = feasibleNodesToFind(nodes.length, percentageOfNodesToScore)
-    const feasible: NodeInfo[] = []
+  /** Filters from where the last search ended, until enough nodes fit. */
+  function findFeasible(attempt: Attempt): NodeInfo[] | Status {
+    const nodes = preFilter(attempt)
+    if ('code' in nodes) return nodes
+    const { framework, pod, among, diagnosis, stopsAtNominated } = attempt
+    const nominated = nodes.length > 0 ? among.get(pod.pod.status?.nominatedNodeName ?? '') : undefined
+    const feasible = nominated && filter(attempt, nominated).code === 'Success' ? [nominated] : []
+    if (feasible.length > 0 && stopsAtNominated) return feasible
+    const wanted = feasibleNodesToFind(nodes.length, profilePercentages?.get(framework.schedulerName) ?? percentageOfNodesToScore)
     for (let i = 0; i < nodes.length && feasible.length < wanted; i++) {
       const node = nodes[(startIndex + i) % nodes.length]
-      if (!node) break
-      const status = framework.filterWithNominated(state, pod, node)
+      if (!node || node === feasible[0]) continue
+      const status = filter(attempt, node)
       if (status.code === 'Success') feasible.push(node)
       else if (isRejected(status)) diagnosis.set(node.name, status)
       else return status
     }
+    // After feasibleNodes() has moved the start, the run with the extenders' results must not move it again.
+    if (!attempt.extraFilter) startIndex = (startIndex + feasible.length + diagnosis.size) % Math.max(1, among.nodes.length)
     return feasible
-  }
-  function candidates(
-    framework: Framework,
-    state: CycleState,
-    pod: PodInfo,
-    snapshot: Snapshot,
-    among: Pick<Snapshot, 'nodes' | 'get'>,
-    diagnosis: Diagnosis,
-  ): NodeInfo[] | Status {
-    const { status, nodes: only, narrowedBy } = framework.preFilter(state, pod, snapshot)
-    for (const plugin of narrowedBy) diagnosis.rejectors.add(plugin)
-    if (status.code !== 'Success') {
-      if (!isRejected(status)) return status
-      diagnosis.absent = status
-      diagnosis.preFilterMessage = messageOfStatus(status)
-      diagnosis.blame(status)
-      return []
-    }
-    const nominated = among.get(pod.pod.status?.nominatedNodeName ?? '')
-    // Room was made for it there: most likely the one node it fits on.
-    if (nominated && framework.filterWithNominated(state, pod, nominated).code === 'Success') return [nominated]
-    if (!only) return findFeasible(framework, state, pod, among.nodes, diagnosis)
-    diagnosis.absent = unresolvable(`node(s) didn't satisfy plugin(s) [${narrowedBy.join(' ')}]`)
-    return findFeasible(
-      framework,
-      state,
-      pod,
-      [...only].flatMap((name) => among.get(name) ?? []),
-      diagnosis,
-    )
   }
 
   return {
-    schedule(framework, pod, snapshot, { among = snapshot, withoutPostFilter = false } = {}) {
-      if (among.nodes.length === 0)
-        // Every filter counts as having refused: what each of them says of a new node decides whether the pod is tried on it.
-        return {
-          type: 'unschedulable',
-          message: 'no nodes available to schedule pods',
-          rejectors: new Set(framework.filterNames()),
-          pending: new Set(),
-          nominatedNode: '',
-        }
+    feasibleNodes(framework, pod, snapshot) {
+      const found = findFeasible({ framework, pod, snapshot, among: snapshot, state: new CycleState(), diagnosis: new Diagnosis(snapshot) })
+      return 'code' in found ? [] : found
+    },
+    schedule(framework, pod, snapshot, { among = snapshot, withoutPostFilter = false, extraFilter, extraScores, reviewCandidates } = {}) {
+      if (among.nodes.length === 0) return noNodes(framework)
       const state = new CycleState()
+      if (reviewCandidates) state.write(candidateReview, reviewCandidates)
       const diagnosis = new Diagnosis(among)
-      const feasible = candidates(framework, state, pod, snapshot, among, diagnosis)
+      const feasible = findFeasible({ framework, pod, snapshot, among, state, diagnosis, extraFilter, stopsAtNominated: true })
       if ('code' in feasible) return { type: 'failed', message: messageOfStatus(feasible) }
-      startIndex = (startIndex + feasible.length + diagnosis.size) % among.nodes.length
-      const [first, ...others] = feasible
+      const [first] = feasible
       if (!first) return refuse(diagnosis, withoutPostFilter ? { status: success } : framework.postFilter(state, pod, diagnosis))
-      if (others.length === 0) return { type: 'node', node: first.name, state }
-      const { status, totals } = framework.score(state, pod, feasible)
+      if (feasible.length === 1) return { type: 'node', node: first.name, state }
+      const { status, totals: scores } = framework.score(state, pod, feasible)
       if (status.code !== 'Success') return { type: 'failed', message: messageOfStatus(status) }
+      const totals = extraScores ? feasible.map(({ name }, i) => (scores[i] ?? 0) + (extraScores.get(name) ?? 0)) : scores
       const most = Math.max(...totals)
       return { type: 'node', node: random.pick(feasible.filter((_node, i) => totals[i] === most)).name, state }
     },
   }
+}
+
+/** One search for the feasible nodes of a pod. */
+interface Attempt {
+  readonly framework: Framework
+  readonly pod: PodInfo
+  readonly snapshot: Snapshot
+  readonly among: Pick<Snapshot, 'nodes' | 'get'>
+  readonly state: CycleState
+  readonly diagnosis: Diagnosis
+  readonly extraFilter?: Search['extraFilter'] | undefined
+  /** If the pod fits on its nominated node, no other node is tried. */
+  readonly stopsAtNominated?: boolean
+}
+
+/** The nodes left to filter, or a plugin's error. */
+function preFilter({ framework, pod, snapshot, among, state, diagnosis }: Attempt): readonly NodeInfo[] | Status {
+  const { status, nodes: only, narrowedBy } = framework.preFilter(state, pod, snapshot)
+  for (const plugin of narrowedBy) diagnosis.rejectors.add(plugin)
+  if (status.code !== 'Success') {
+    if (!isRejected(status)) return status
+    diagnosis.absent = status
+    diagnosis.preFilterMessage = messageOfStatus(status)
+    diagnosis.blame(status)
+    return []
+  }
+  if (!only) return among.nodes
+  diagnosis.absent = unresolvable(`node(s) didn't satisfy plugin(s) [${narrowedBy.join(' ')}]`)
+  return [...only].flatMap((name) => among.get(name) ?? [])
+}
+
+function filter({ framework, state, pod, extraFilter }: Attempt, node: NodeInfo): Status {
+  const status = framework.filterWithNominated(state, pod, node)
+  return extraFilter && status.code === 'Success' ? extraFilter(node.name) : status
+}
+
+/** Every filter counts as a rejector, so their hints decide whether a new node wakes the pod. */
+function noNodes(framework: Framework): Refusal {
+  const rejectors = new Set(framework.filterNames())
+  return { type: 'unschedulable', message: 'no nodes available to schedule pods', rejectors, pending: new Set(), nominatedNode: '' }
 }
 
 function refuse(diagnosis: Diagnosis, { status, nominatedNode }: PostFilterResult): Refusal {

@@ -15,6 +15,8 @@ export interface Nominator {
   on(node: string): readonly PodInfo[]
 }
 
+const none: readonly PodInfo[] = []
+
 export function createNominator(): Nominator {
   const byUid = new Map<string, { readonly pod: PodInfo; readonly node: string }>()
   const byNode = new Map<string, Map<string, PodInfo>>()
@@ -43,6 +45,6 @@ export function createNominator(): Nominator {
     },
     forget,
     nodeOf: (uid) => byUid.get(uid)?.node,
-    on: (node) => [...(byNode.get(node)?.values() ?? [])],
+    on: (node) => (byNode.size === 0 ? none : [...(byNode.get(node)?.values() ?? [])]),
   }
 }

@@ -158,7 +158,11 @@ class PriorityQueue implements SchedulingQueue {
     if (entry.place === 'active') return this.#put(entry, 'active')
     if (entry.place === 'gone' || entry.place === 'backoff') return
     const changes = podChanges(old, pod.pod)
-    for (const action of changes) this.#offer(entry, { type: 'UnscheduledPod', action, old, pod: pod.pod })
+    for (const action of changes) {
+      const event: ClusterEvent = { type: 'UnscheduledPod', action, old, pod: pod.pod }
+      this.#inFlight.get(entry)?.push({ event, except: undefined })
+      this.#offer(entry, event)
+    }
   }
 
   delete(uid: string): void {

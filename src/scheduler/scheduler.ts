@@ -11,7 +11,7 @@
 
 import { InvariantError } from '../base/assert.js'
 import { sleep } from '../base/clock.js'
-import { messageOf } from '../base/errors.js'
+import { CodedError, messageOf } from '../base/errors.js'
 import type { Client } from '../client/client.js'
 import { createEventRecorder } from '../client/events.js'
 import { keyOf, pods } from '../client/resources.js'
@@ -21,6 +21,8 @@ import { type BindingOptions, bind, type Placement, reserve } from './binding.js
 import { createCache } from './cache.js'
 import { createCycle, type Decision, type Refusal, refusalBy, type Search } from './cycle.js'
 import { createDeviceLedger } from './devices/ledger.js'
+import { callExtenders, extenderPlugin } from './extenders/cycle.js'
+import { Extender, type ExtenderConfig, type ExtenderTransport } from './extenders/extender.js'
 import type { GroupView } from './framework/plugin.js'
 import { groupKeyOf, isTerminating, type PodInfo } from './framework/pod-info.js'
 import type { Framework, PluginChoice, Services } from './framework/runtime.js'
@@ -36,6 +38,7 @@ import { createStatusWriter } from './status-writer.js'
 export interface SchedulerConfig {
   /** Default: one, 'default-scheduler'. */
   readonly profiles?: readonly SchedulerProfile[]
+  readonly extenders?: readonly ExtenderConfig[]
   /** 0, the default: decided by the number of nodes. */
   readonly percentageOfNodesToScore?: number
   /** Default 1. */
@@ -48,7 +51,13 @@ export interface SchedulerConfig {
   readonly mutants?: readonly SchedulerMutant[]
 }
 
+export interface SchedulerPorts {
+  /** Absent in the simulator. */
+  readonly postToExtender?: ExtenderTransport
+}
+
 export interface SchedulerOptions {
+  readonly ports?: SchedulerPorts
   readonly context: Context
   readonly client: Client
   readonly config?: SchedulerConfig
@@ -90,18 +99,24 @@ class SchedulerLoop {
   readonly #devices
   readonly #gangs: Gangs | undefined
   readonly #frameworks: ReadonlyMap<string, Framework>
+  readonly #extenders: readonly Extender[]
   readonly #statuses
   readonly #binding: BindingOptions
   readonly #metrics
   #bindings = 0
   #slot: (() => void) | undefined
 
-  constructor({ context, client, config = {}, plugins = [] }: SchedulerOptions) {
+  constructor({ context, client, config = {}, plugins = [], ports }: SchedulerOptions) {
     const { gatesOn = [] } = config
     this.#context = context
     this.#client = client
     this.#metrics = metricsOf(context)
-    this.#cycle = createCycle({ random: context.random, percentageOfNodesToScore: config.percentageOfNodesToScore ?? 0 })
+    this.#cycle = createCycle({
+      random: context.random,
+      percentageOfNodesToScore: config.percentageOfNodesToScore ?? 0,
+      profilePercentages: new Map(config.profiles?.map((one) => [one.schedulerName, one.percentageOfNodesToScore])),
+    })
+    this.#extenders = createExtenders(config, ports)
     this.#statuses = createStatusWriter({ context, client, pod: (key) => this.#sources.pod(key) })
     this.#frameworks = createProfiles(
       config.profiles ?? [
@@ -109,6 +124,7 @@ class SchedulerLoop {
       ],
       (name) => this.#services(name, gatesOn),
       [...plugins, ...groupPlugins(gatesOn)],
+      this.#extenders.length > 0 ? [{ factory: () => extenderPlugin(this.#extenders) }] : [],
     )
     this.#queue = createSchedulingQueue({
       clock: context.clock,
@@ -211,6 +227,10 @@ class SchedulerLoop {
       persistentVolume: (name) => this.#sources.volumes.cache.get(name),
       persistentVolumes: () => this.#sources.volumes.cache.list(),
       storageClass: (name) => this.#sources.storageClasses.cache.get(name),
+      csiNode: (name) => this.#sources.csiNodes.cache.get(name),
+      csiDriver: (name) => this.#sources.csiDrivers.cache.get(name),
+      storageCapacities: (name) => this.#sources.storageCapacities.cache.byIndex('class', name),
+      volumeAttachments: (node) => this.#sources.volumeAttachments.cache.byIndex('node', node),
       podGroup: (key) => this.#group(key),
       devices: () => this.#devices,
       nominated: (node) => this.#nominator.on(node),
@@ -267,7 +287,26 @@ class SchedulerLoop {
   /** What is to be bound: the pod, or its group. */
   #schedule(entry: QueuedPod): readonly Placement[] | Promise<readonly Placement[]> {
     if (this.#gangs && groupKeyOf(entry.pod.pod) !== undefined) return this.#gangs.schedule(entry)
-    const placement = this.#isLeaving(entry) ? undefined : this.#carryOut(entry, this.#decide(entry))
+    if (this.#isLeaving(entry)) return []
+    const extenders = this.#extenders.filter((one) => one.isInterested(entry.pod))
+    if (extenders.length > 0) return this.#scheduleWith(extenders, entry)
+    const placement = this.#carryOut(entry, this.#decide(entry))
+    return placement ? [placement] : []
+  }
+
+  async #scheduleWith(extenders: readonly Extender[], entry: QueuedPod): Promise<readonly Placement[]> {
+    const { pod } = entry
+    const framework = this.#frameworkOf(pod.pod.spec?.schedulerName)
+    const feasible = this.#cycle.feasibleNodes(framework, pod, this.#cache.snapshot())
+    const decide = await callExtenders({
+      handle: framework.handle,
+      extenders,
+      pod,
+      feasible,
+      decide: (search) => this.#decide(entry, search),
+    })
+    // The pod may have been deleted or bound during the calls.
+    const placement = entry.place === 'in-flight' ? this.#carryOut(entry, decide()) : undefined
     return placement ? [placement] : []
   }
 
@@ -353,7 +392,7 @@ class SchedulerLoop {
     try {
       const now = await this.#client.get(pods, name, { namespace, signal })
       if (now.metadata.uid === uid && now.spec?.nodeName === node) return this.#cache.bound(uid, clock.monotonic())
-      log.warn('a bound pod is not bound', { pod: keyOf(now), node })
+      log.warn('binding succeeded but the pod is not on the node', { pod: keyOf(now), node })
     } catch (error) {
       if (!isNotFound(error)) return
     }
@@ -365,6 +404,15 @@ class SchedulerLoop {
 
 /** Of a failure nobody is to blame, and it ends a nomination. */
 const blameless = { rejectors: new Set<string>(), pending: new Set<string>(), nominatedNode: '' }
+
+function createExtenders({ extenders = [] }: SchedulerConfig, { postToExtender }: SchedulerPorts = {}): Extender[] {
+  if (extenders.length === 0) return []
+  if (!postToExtender) throw new CodedError('BadConfig', 'Cannot configure the scheduler: extenders are not available in the simulator')
+  // Ignorable extenders run last, as upstream.
+  return extenders
+    .toSorted((a, b) => Number(a.ignorable ?? false) - Number(b.ignorable ?? false))
+    .map((one) => new Extender(one, postToExtender))
+}
 
 function resultOf({ type }: Decision): string {
   return type === 'node' ? 'scheduled' : type === 'unschedulable' ? 'unschedulable' : 'error'

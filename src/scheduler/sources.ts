@@ -10,12 +10,13 @@ import type { PodDisruptionBudget } from '../api/types/policy-v1.js'
 import type { DeviceClass, ResourceClaim, ResourceSlice } from '../api/types/resource-v1.js'
 import type { DeviceTaintRule } from '../api/types/resource-v1alpha3.js'
 import type { PodGroup } from '../api/types/scheduling-v1alpha2.js'
-import type { StorageClass } from '../api/types/storage-v1.js'
+import type { CSIDriver, CSINode, CSIStorageCapacity, StorageClass, VolumeAttachment } from '../api/types/storage-v1.js'
 import type { Client } from '../client/client.js'
 import { byNamespace } from '../client/indexer.js'
 import { createInformer, type Informer, type InformerOptions } from '../client/informer.js'
 import {
   type ApiObject,
+  csiNodes,
   deviceClasses,
   deviceTaintRules,
   keyOf,
@@ -36,6 +37,7 @@ import {
 } from '../client/resources.js'
 import type { Context } from '../kernel/context.js'
 import type { Cache } from './cache.js'
+import type { StorageKind } from './framework/events.js'
 import { nodeChanges, podChanges } from './framework/events.js'
 import { groupKeyOf, type PodInfo, podInfoOf } from './framework/pod-info.js'
 import { hasGangs } from './gangs.js'
@@ -43,6 +45,9 @@ import type { Nominator } from './nominator.js'
 import type { SchedulingQueue } from './queue.js'
 
 const replicationControllers = resourceType<ReplicationController>('v1', 'replicationcontrollers', 'ReplicationController')
+const csiDrivers = resourceType<CSIDriver>('storage.k8s.io/v1', 'csidrivers', 'CSIDriver', false)
+const storageCapacities = resourceType<CSIStorageCapacity>('storage.k8s.io/v1', 'csistoragecapacities', 'CSIStorageCapacity')
+const volumeAttachments = resourceType<VolumeAttachment>('storage.k8s.io/v1', 'volumeattachments', 'VolumeAttachment', false)
 const disruptionBudgets = resourceType<PodDisruptionBudget>('policy/v1', 'poddisruptionbudgets', 'PodDisruptionBudget')
 
 export interface Sources {
@@ -57,6 +62,10 @@ export interface Sources {
   readonly claims: Informer<PersistentVolumeClaim>
   readonly volumes: Informer<PersistentVolume>
   readonly storageClasses: Informer<StorageClass>
+  readonly csiNodes: Informer<CSINode>
+  readonly csiDrivers: Informer<CSIDriver>
+  readonly storageCapacities: Informer<CSIStorageCapacity>
+  readonly volumeAttachments: Informer<VolumeAttachment>
   readonly deviceClaims: Informer<ResourceClaim>
   readonly resourceSlices: Informer<ResourceSlice>
   readonly deviceClasses: Informer<DeviceClass>
@@ -116,6 +125,10 @@ export function watchSources(options: SourcesOptions): Sources {
     claims: watch<PersistentVolumeClaim>(persistentVolumeClaims),
     volumes: watch<PersistentVolume>(persistentVolumes),
     storageClasses: watch<StorageClass>(storageClasses),
+    csiNodes: watch(csiNodes),
+    csiDrivers: watch(csiDrivers),
+    storageCapacities: watch(storageCapacities, { indexes: { class: ({ storageClassName }) => [storageClassName] } }),
+    volumeAttachments: watch(volumeAttachments, { indexes: { node: ({ spec }) => [spec.nodeName] } }),
     deviceClaims: watch<ResourceClaim>(resourceClaims),
     resourceSlices: watch<ResourceSlice>(resourceSlices),
     deviceClasses: watch<DeviceClass>(deviceClasses),
@@ -125,6 +138,10 @@ export function watchSources(options: SourcesOptions): Sources {
   followStorage(sources.claims, 'PersistentVolumeClaim', options)
   followStorage(sources.volumes, 'PersistentVolume', options)
   followStorage(sources.storageClasses, 'StorageClass', options)
+  followStorage(sources.csiNodes, 'CSINode', options)
+  followStorage(sources.csiDrivers, 'CSIDriver', options)
+  followStorage(sources.storageCapacities, 'CSIStorageCapacity', options)
+  followStorage(sources.volumeAttachments, 'VolumeAttachment', options)
   followDevices(sources, options)
   return {
     ...sources,
@@ -203,14 +220,11 @@ function followNamespaces(informer: Informer<Namespace>, { queue }: SourcesOptio
   })
 }
 
-function followStorage(
-  informer: Informer<ApiObject>,
-  type: 'PersistentVolumeClaim' | 'PersistentVolume' | 'StorageClass',
-  { queue }: SourcesOptions,
-): void {
+function followStorage(informer: Informer<ApiObject>, type: StorageKind, { queue }: SourcesOptions): void {
   informer.addHandler({
     add: (object) => queue.move({ type, action: 'Add', key: keyOf(object) }),
     update: (_old, object) => queue.move({ type, action: 'Update', key: keyOf(object) }),
+    delete: (object) => queue.move({ type, action: 'Delete', key: keyOf(object) }),
   })
 }
 

@@ -179,3 +179,14 @@ t.test('without a metrics API the size stays, and conditions say why', async (t)
     await hand.until('a target that is not there is told of', async () => (await conditions(hand))['AbleToScale'] === 'FailedGetScale')
   })
 })
+
+t.test('two autoscalers of the same pods stop scaling until one is deleted', async () => {
+  await playWorkload({ controllers: ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] }, async (hand) => {
+    const reasonIs = (reason) => hand.until(reason, async () => (await conditions(hand))['ScalingActive'] === reason)
+    await target(hand)
+    for (const name of ['other', 'web']) await hand.client.create(horizontalPodAutoscalers, { ...autoscaler(byCpu), metadata: { name, namespace } })
+    await reasonIs('AmbiguousSelector')
+    await hand.client.delete(horizontalPodAutoscalers, 'other', { namespace })
+    await reasonIs('FailedGetResourceMetric')
+  })
+})

@@ -285,7 +285,8 @@ t.test('suspending takes the pods away, resuming brings them back', async (t) =>
   t.equal(stored(world).status.failed ?? 0, 0, 'suspended pods are not failures')
   put(false)
   await world.until('3 pods again', () => world.api.all('pods').length === 3)
-  t.ok(stored(world).status.startTime)
+  await world.run(1000)
+t.ok(stored(world).status.startTime)
   world.stop()
 })
 

@@ -1,4 +1,5 @@
 /** Endpoints and EndpointSlices: plans as tables and properties, then both controllers on an API. */
+import { assignTopologyHints } from '../../src/controllers/endpointslice/topology-hints.js'
 import t from 'tap'
 import type { Pod, Service } from '../../src/api/types/core-v1.js'
 import type { EndpointSlice } from '../../src/api/types/discovery-v1.js'
@@ -159,7 +160,8 @@ t.test('both controllers follow pods and services', async (t) => {
   const world = createWorld('services')
   world.start(endpointsController)
   world.start(endpointSliceController)
-  world.api.put('services', service())
+  world.api.put('nodes', node())
+world.api.put('services', service())
   const created = world.api.put('pods', { ...pod(1), status: undefined })
   writePod(world.api, { ...readyPod(created, world.clock.now()), status: pod(1).status })
   const slices = () => world.api.all('endpointslices.discovery.k8s.io')
@@ -183,4 +185,30 @@ t.test('both controllers follow pods and services', async (t) => {
   world.api.remove('services', 'default/web')
   await world.until('the Endpoints go with the Service', () => world.api.all('endpoints').length === 0)
   world.stop()
+})
+
+t.test('which slices are reused, and which pods are left out', async (t) => {
+  const counts = ({ create, update, remove }) => [create.length, update.length, remove.length]
+  const [placeholder] = plan(service(), []).create
+  const changed = (metadata) => [{ ...placeholder, metadata: { ...placeholder.metadata, ...metadata } }]
+  t.strictSame(counts(plan(service(), [pod(1)], [placeholder])), [0, 1, 0], 'the placeholder is rewritten')
+  t.strictSame(counts(plan(service(), [], changed({ ownerReferences: [{ uid: 'earlier' }] }))), [1, 0, 1])
+  t.strictSame(counts(plan(service(), [], changed({ deletionTimestamp: '2026-01-01T00:00:00Z' }))), [1, 0, 0])
+  t.strictSame(planSlices({ service: service(), pods: [pod(1)], slices: [], nodeOf: () => undefined }).create[0].endpoints, [], 'no node')
+  t.strictSame(planEndpoints(service({ clusterIP: 'None', ports: [{ port: 80, targetPort: 'none' }] }), [pod(1)]).subsets, [])
+})
+
+t.test('topology hints follow the CPU of each zone', async (t) => {
+  const hints = (cpus, zones) => {
+    const nodes = Object.entries(cpus).map(([zone, cpu]) => ({
+      metadata: { labels: { 'topology.kubernetes.io/zone': zone } },
+      status: { allocatable: { cpu }, conditions: [{ type: 'Ready', status: 'True' }] },
+    }))
+    const endpoints = [...zones].map((zone, i) => ({ zone, addresses: [`10.0.0.${i}`], conditions: { ready: true } }))
+    return assignTopologyHints(endpoints, nodes) ?? endpoints.map((one) => one.hints.forZones[0].name).join('')
+  }
+  t.equal(hints({ a: '4', b: '4' }, 'abab'), 'abab')
+  t.equal(hints({ a: '2', b: '6' }, 'aaab'), 'abbb')
+  t.match(hints({ a: '4', b: '4' }, 'aab'), /overload threshold \(3 endpoints, 2 zones\)/)
+  t.match(hints({ a: '4' }, 'aa'), /Insufficient Node information/)
 })

@@ -12,7 +12,7 @@ import { createWorld, type TestActor, type World, writeWithStatus } from '../sup
 import type { Loose, MemoryApiOptions } from '../support/memory-api.js'
 
 export interface SchedulerWorld extends World {
-  schedule(options?: { config?: SchedulerConfig; plugins?: readonly PluginChoice[] }): TestActor & RunningScheduler
+  schedule(options?: { config?: SchedulerConfig; plugins?: readonly PluginChoice[]; ports?: Loose }): TestActor & RunningScheduler
   addNode(name: string, more?: Loose): void
   addPod(name: string, more?: Loose): void
   pod(name: string): Loose
@@ -67,11 +67,12 @@ export function createSchedulerWorld(
   return {
     ...world,
     refusedBindings,
-    schedule({ config, plugins } = {}) {
+    schedule({ config, plugins, ports } = {}) {
       const actor = world.actor('scheduler', transport)
       const running = runScheduler({
         context: actor.context,
         client: actor.client,
+        ports,
         ...(config ? { config } : {}),
         ...(plugins ? { plugins } : {}),
       })

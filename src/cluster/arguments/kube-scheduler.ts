@@ -4,17 +4,17 @@ import { type ArgumentsOf, act, component, ofEveryClient, ofEveryProcess, ofEver
 export const kubeScheduler = component(
   'kube-scheduler',
   {
-    config: act('file', '', 'A kubescheduler.config.k8s.io/v1 KubeSchedulerConfiguration: profiles, plugins, weights, backoff.'),
-    'feature-gates': act('map', '', 'Gates may be set to what they are; see the list below.'),
+    config: act('file', '', 'Path to a KubeSchedulerConfiguration (v1) with profiles, plugin arguments and extenders.'),
+    'feature-gates': act('map', '', 'Feature gates, as name=true|false pairs. See the list below.'),
   },
-  { 'leader-elect': { value: 'false', because: 'there is one of it, which its supervisor starts again when it dies' } },
+  { 'leader-elect': { value: 'false', because: 'a cluster runs one scheduler, which the supervisor restarts' } },
   [
     ...ofEveryProcess,
     ...ofEveryClient,
     ...ofEveryServer,
-    ['pods wait as long as it takes', 'pod-max-in-unschedulable-pods-duration'],
-    ['there is no file that it would be written to', 'write-config-to'],
-    ['one version is served: 1.36', 'emulated-version'],
+    ['unschedulable pods are always retried after 5 minutes', 'pod-max-in-unschedulable-pods-duration'],
+    ['the scheduler does not write its configuration', 'write-config-to'],
+    ['only version 1.36 is supported', 'emulated-version'],
   ],
 )
 

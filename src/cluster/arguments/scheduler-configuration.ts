@@ -1,13 +1,14 @@
-/**
- * Reads a kubescheduler.config.k8s.io/v1 KubeSchedulerConfiguration into what the scheduler here can be told: profiles by
- * name, plugins to do without, weights of scores, backoff. What it cannot do is refused, not dropped.
- */
-import { asFields, asInteger, asList, asText, type Fields, Place, readDocument } from './document.js'
+/** Reads a kubescheduler.config.k8s.io/v1 KubeSchedulerConfiguration. A field that the scheduler cannot honour is an error. */
+import { asFields, asText, type Fields, Place, type ReadFile, readDocument } from './document.js'
+import { readExtenders } from './scheduler-extenders.js'
+import { integer, list, object, oneOf, type Reader, requiresName, unsupported } from './scheduler-fields.js'
+import { readPluginConfig } from './scheduler-plugin-args.js'
 
-/** As src/scheduler's SchedulerConfig; a test compares the plugins. */
+/** Has the shape of SchedulerConfig in src/scheduler. */
 export interface SchedulerSettings {
   readonly gatesOn?: readonly string[]
   readonly profiles?: readonly SchedulerProfileSettings[]
+  readonly extenders?: readonly Fields[]
   readonly percentageOfNodesToScore?: number
   readonly podInitialBackoffSeconds?: number
   readonly podMaxBackoffSeconds?: number
@@ -16,21 +17,13 @@ export interface SchedulerSettings {
 export interface SchedulerProfileSettings {
   readonly schedulerName: string
   readonly disabled: readonly string[]
+  readonly disabledAt?: Readonly<Record<string, readonly string[]>>
   readonly weights: Readonly<Record<string, number>>
+  readonly args?: Readonly<Record<string, Fields>>
+  readonly percentageOfNodesToScore?: number
 }
 
-const fieldNames = [
-  'apiVersion',
-  'kind',
-  'leaderElection',
-  'clientConnection',
-  'percentageOfNodesToScore',
-  'podInitialBackoffSeconds',
-  'podMaxBackoffSeconds',
-  'profiles',
-]
 const points = [
-  'multiPoint',
   'preEnqueue',
   'queueSort',
   'preFilter',
@@ -44,67 +37,84 @@ const points = [
   'bind',
   'postBind',
 ]
+const defaultProfile: SchedulerProfileSettings = { schedulerName: 'default-scheduler', disabled: [], weights: {} }
 
-/** `plugins`: those there are. Throws code 'FileUnusable'. */
-export function readSchedulerConfiguration(file: string, text: string, plugins: readonly string[]): SchedulerSettings {
-  const fields = readDocument(file, text, { apiVersions: ['kubescheduler.config.k8s.io/v1'], kind: 'KubeSchedulerConfiguration' })
+/** `plugins` lists the known plugin names. Throws code 'FileUnusable'. */
+export function readSchedulerConfiguration(
+  file: string,
+  text: string,
+  plugins: readonly string[],
+  read?: ReadFile,
+  gatesOn: readonly string[] = [],
+): SchedulerSettings {
+  const header = { apiVersions: ['kubescheduler.config.k8s.io/v1'], kind: 'KubeSchedulerConfiguration' }
+  const { apiVersion: _version, kind: _kind, ...fields } = readDocument(file, text, header)
   const place = new Place(file)
-  asFields(fields, place, fieldNames)
-  checkUnsaid(fields, place)
-  const number = (name: string, min = 0) => (fields[name] === undefined ? {} : { [name]: asInteger(fields[name], place.field(name), min) })
-  if (typeof fields.percentageOfNodesToScore === 'number' && fields.percentageOfNodesToScore > 100)
-    place.field('percentageOfNodesToScore').fail('it must be from 0 to 100')
-  const profiles = asList(fields.profiles, place.field('profiles')).map((one, i) =>
-    readProfile(one, place.field('profiles').item(i), plugins),
-  )
-  const twice = profiles.find(({ schedulerName }, i) => profiles.findIndex((one) => one.schedulerName === schedulerName) !== i)
-  if (twice) place.field('profiles').fail(`"${twice.schedulerName}" is there twice`)
-  return {
-    ...number('percentageOfNodesToScore'),
-    ...number('podInitialBackoffSeconds', 1),
-    ...number('podMaxBackoffSeconds', 1),
-    ...(profiles.length > 0 ? { profiles } : {}),
-  }
-}
-
-function checkUnsaid({ leaderElection, clientConnection }: Fields, place: Place): void {
-  if (leaderElection !== undefined && asFields(leaderElection, place.field('leaderElection')).leaderElect === true)
-    place.field('leaderElection').fail('there is one scheduler, which its supervisor starts again: leaderElect can be false only')
-  if (clientConnection !== undefined && Object.keys(asFields(clientConnection, place.field('clientConnection'))).length > 0)
-    place.field('clientConnection').fail('the scheduler reaches the API server by messages: there is no connection to configure')
-}
-
-function readProfile(value: unknown, place: Place, known: readonly string[]): SchedulerProfileSettings {
   const {
-    schedulerName = 'default-scheduler',
-    plugins = {},
-    pluginConfig,
-  } = asFields(value, place, ['schedulerName', 'plugins', 'pluginConfig'])
-  if (asList(pluginConfig, place.field('pluginConfig')).length > 0) place.field('pluginConfig').fail('plugins take no configuration here')
-  const disabled: string[] = []
-  const weights: Record<string, number> = {}
-  for (const [point, set] of Object.entries(asFields(plugins, place.field('plugins'), points))) {
-    const at = place.field('plugins').field(point)
-    const lists = asFields(set, at, ['enabled', 'disabled'])
-    for (const [i, one] of asList(lists.disabled, at.field('disabled')).entries()) {
-      const where = at.field('disabled').item(i)
-      disabled.push(pluginName(asFields(one, where, ['name', 'weight']).name, where, known))
-    }
-    for (const [i, one] of asList(lists.enabled, at.field('enabled')).entries()) {
-      const where = at.field('enabled').item(i)
-      const { name, weight } = asFields(one, where, ['name', 'weight'])
-      const plugin = pluginName(name, where, known)
-      if (weight !== undefined) weights[plugin] = asInteger(weight, where.field('weight'), 1)
-    }
-  }
-  // One that a point disables and another enables again, with a weight, is upstream's way to change that weight.
-  const without = [...new Set(disabled)].filter((name) => weights[name] === undefined)
-  return { schedulerName: asText(schedulerName, place.field('schedulerName')), disabled: without, weights }
+    leaderElection,
+    clientConnection = {},
+    profiles = [],
+    extenders,
+    ...numbers
+  } = object({
+    leaderElection: asFields,
+    clientConnection: asFields,
+    parallelism: unsupported('the scheduler runs on one thread'),
+    percentageOfNodesToScore: integer(0, 100),
+    podInitialBackoffSeconds: integer(1),
+    podMaxBackoffSeconds: integer(1),
+    profiles: list(profileReader(plugins), ({ schedulerName }) => schedulerName),
+    extenders: (value, at) => readExtenders(value, at, read ?? (() => at.fail('cannot read TLS files'))),
+  })(fields, place)
+  if (leaderElection?.leaderElect === true) place.field('leaderElection').fail('leaderElect must be false: a cluster runs one scheduler')
+  if (Object.keys(clientConnection).length > 0)
+    place.field('clientConnection').fail('not supported: the scheduler reaches the API server through actor messages')
+  if (!extenders?.configs.length) return { ...numbers, ...(profiles.length > 0 ? { profiles } : {}) }
+  const groupGate = gatesOn.find((gate) => gate === 'GangScheduling' || gate === 'TopologyAwareWorkloadScheduling')
+if (groupGate) place.field('extenders').fail(`cannot be combined with the ${groupGate} feature gate`)
+  const all = profiles.length > 0 ? profiles : [defaultProfile]
+  return { ...numbers, extenders: extenders.configs, profiles: all.map((one) => ignoring(extenders.ignoredResources, one)) }
 }
 
-function pluginName(name: unknown, place: Place, known: readonly string[]): string {
-  const text = asText(name, place.field('name'))
-  if (text === '*') place.field('name').fail("'*' is not read: name the plugins")
-  if (!known.includes(text)) place.field('name').fail(`there is no plugin "${text}"; there are ${known.join(', ')}`)
-  return text
+function ignoring(resources: readonly string[], profile: SchedulerProfileSettings): SchedulerProfileSettings {
+  const fit = profile.args?.NodeResourcesFit
+  const ignoredResources = [fit?.ignoredResources ?? [], resources].flat()
+  return { ...profile, args: { ...profile.args, NodeResourcesFit: { ...fit, ignoredResources } } }
+}
+
+interface PluginSet {
+  readonly enabled?: readonly { readonly name?: string; readonly weight?: number }[]
+  readonly disabled?: readonly { readonly name?: string }[]
+}
+
+function profileReader(known: readonly string[]): Reader<SchedulerProfileSettings> {
+  const entries = (...names: string[]) => list(object({ name: oneOf(...names), weight: integer(0) }, requiresName))
+  const pluginSet: Reader<PluginSet> = object({ enabled: entries(...known), disabled: entries(...known, '*') })
+  const read = object({
+    schedulerName: asText,
+    percentageOfNodesToScore: integer(0, 100),
+    plugins: object(Object.fromEntries(['multiPoint', ...points].map((point) => [point, pluginSet]))),
+    pluginConfig: readPluginConfig,
+  })
+  return (value, place) => {
+    const { plugins = {}, pluginConfig: args = {}, ...rest } = read(value, place)
+    // The set of an extension point overrides multiPoint, which overrides the default.
+    const runs = (name: string, point: string) => isEnabled(plugins[point], name) ?? isEnabled(plugins.multiPoint, name) ?? true
+    if (!runs('PrioritySort', 'queueSort')) place.field('plugins').fail('PrioritySort must be enabled: it is the only queueSort plugin')
+    const weighted = [...(plugins.multiPoint?.enabled ?? []), ...(plugins.score?.enabled ?? [])]
+    return {
+      ...defaultProfile,
+      ...rest,
+      args,
+      disabled: known.filter((name) => !points.some((point) => runs(name, point))),
+      disabledAt: Object.fromEntries(points.map((point) => [point, known.filter((name) => !runs(name, point))])),
+      weights: Object.fromEntries(weighted.map(({ name, weight }) => [name, weight || 1])),
+    }
+  }
+}
+
+/** Undefined if the set does not mention the plugin. */
+function isEnabled(set: PluginSet | undefined, plugin: string): boolean | undefined {
+  if (set?.enabled?.some(({ name }) => name === plugin)) return true
+  return set?.disabled?.some(({ name }) => name === plugin || name === '*') ? false : undefined
 }

@@ -27,7 +27,10 @@ export const schedulerPlugins = [
   'NodeAffinity',
   'NodePorts',
   'NodeResourcesFit',
+  'VolumeRestrictions',
+  'NodeVolumeLimits',
   'VolumeBinding',
+  'VolumeZone',
   'PodTopologySpread',
   'InterPodAffinity',
   'DynamicResources',
@@ -35,6 +38,7 @@ export const schedulerPlugins = [
   'NodeResourcesBalancedAllocation',
   'ImageLocality',
   'DefaultBinder',
+  'NodeDeclaredFeatures',
 ]
 
 /** Throws code 'InvalidOption' or 'FileUnusable'. `simulated`: containers are, so addresses need not be this machine's. */
@@ -74,7 +78,9 @@ export function componentSettings(
     ...(signing ? { signing } : {}),
     workers: workers(values.controllers, around.controllers),
     scheduler: withGates(
-      path === undefined ? {} : readSchedulerConfiguration(path, around.read("kube-scheduler's --config", path), schedulerPlugins),
+      path === undefined
+        ? {}
+        : readSchedulerConfiguration(path, around.read("kube-scheduler's --config", path), schedulerPlugins, around.read, gates.scheduler),
       gates.scheduler,
     ),
     kubelet: kubeletSettings(values.kubelet, around.read, apisOn),

@@ -27,7 +27,7 @@ export function readinessOf(claim: ResourceClaim): boolean | { readonly failure:
 }
 
 /** Whether the claim has had its devices for so long that they should be ready. `now`: milliseconds since the epoch. */
-export function isOverdue(claim: ResourceClaim, now: number): boolean {
+export function isOverdue(claim: ResourceClaim, now: number, timeoutMs = bindingTimeoutMs): boolean {
   const since = parseTime(claim.status?.allocation?.allocationTimestamp)
-  return since !== undefined && mustBeReady(claim) && since + bindingTimeoutMs < now
+  return since !== undefined && mustBeReady(claim) && since + timeoutMs < now
 }

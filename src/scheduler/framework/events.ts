@@ -18,15 +18,31 @@ export type ClusterEvent =
   | { readonly type: 'Namespace'; readonly action: 'Add' | 'UpdateLabel' }
   /** `key`: the object's namespace, if it has one, and name. */
   | {
-      readonly type: 'PersistentVolumeClaim' | 'PersistentVolume' | 'StorageClass'
-      readonly action: 'Add' | 'Update'
+      readonly type: StorageKind
+      readonly action: 'Add' | 'Update' | 'Delete'
       readonly key: string
     }
   | { readonly type: 'PodGroup'; readonly action: 'Add'; readonly key: string }
   | { readonly type: 'ResourceClaim'; readonly action: 'Add' | 'Update'; readonly old?: ResourceClaim; readonly claim: ResourceClaim }
   | { readonly type: 'ResourceSlice' | 'DeviceClass'; readonly action: 'Add' | 'Update' }
 
-export type NodeAction = 'Add' | 'Delete' | 'UpdateAllocatable' | 'UpdateLabel' | 'UpdateTaint' | 'UpdateCondition' | 'UpdateAnnotation'
+export type StorageKind =
+  | 'PersistentVolumeClaim'
+  | 'PersistentVolume'
+  | 'StorageClass'
+  | 'CSINode'
+  | 'CSIDriver'
+  | 'CSIStorageCapacity'
+  | 'VolumeAttachment'
+export type NodeAction =
+  | 'Add'
+  | 'Delete'
+  | 'UpdateAllocatable'
+  | 'UpdateLabel'
+  | 'UpdateTaint'
+  | 'UpdateCondition'
+  | 'UpdateAnnotation'
+  | 'UpdateDeclaredFeature'
 export type PodAction =
   | 'Add'
   | 'Delete'
@@ -46,6 +62,7 @@ export function nodeChanges(old: Node, node: Node): NodeAction[] {
     changes.push('UpdateTaint')
   if (differ(conditionsOf(old), conditionsOf(node))) changes.push('UpdateCondition')
   if (differ(old.metadata.annotations, node.metadata.annotations)) changes.push('UpdateAnnotation')
+  if (differ(old.status?.declaredFeatures, node.status?.declaredFeatures)) changes.push('UpdateDeclaredFeature')
   return changes
 }
 

@@ -23,6 +23,10 @@ export interface NodeView {
   readonly nonZeroRequested: Resources
   /** By uid. */
   readonly pods: ReadonlyMap<string, PodInfo>
+  /** One pod of each signature, and how many have it. Plugins that count matching pods test each signature once. */
+  readonly equivalentPods: ReadonlyMap<string, { readonly pod: PodInfo; readonly count: number }>
+  /** The number of pods that use each claim. */
+  readonly claimUsers: ReadonlyMap<string, number>
   /** Those of `pods` that have affinity or anti-affinity of any kind. */
   readonly podsWithAffinity: ReadonlyMap<string, PodInfo>
   readonly podsWithRequiredAntiAffinity: ReadonlyMap<string, PodInfo>
@@ -40,6 +44,8 @@ export class NodeInfo implements NodeView {
   readonly requested = new Map<string, number>()
   readonly nonZeroRequested = new Map<string, number>()
   readonly pods = new Map<string, PodInfo>()
+  readonly equivalentPods = new Map<string, { readonly pod: PodInfo; count: number }>()
+  readonly claimUsers = new Map<string, number>()
   readonly podsWithAffinity = new Map<string, PodInfo>()
   readonly podsWithRequiredAntiAffinity = new Map<string, PodInfo>()
   hostPorts: readonly HostPort[] = []
@@ -47,7 +53,8 @@ export class NodeInfo implements NodeView {
   constructor(node: Node, pods: Iterable<PodInfo> = []) {
     this.node = node
     this.name = node.metadata.name
-    this.labels = node.metadata.labels ?? {}
+    // Without a prototype, because users choose the topology keys that index it.
+    this.labels = Object.setPrototypeOf({ ...node.metadata.labels }, null)
     this.allocatable = resourcesOf(node.status?.allocatable)
     const images = new Map<string, number>()
     for (const { names, sizeBytes } of node.status?.images ?? []) for (const name of names ?? []) images.set(name, Number(sizeBytes ?? 0))
@@ -58,6 +65,7 @@ export class NodeInfo implements NodeView {
   add(pod: PodInfo): void {
     assert(!this.pods.has(pod.uid), `pod ${pod.key} is counted once on ${this.name}`)
     this.pods.set(pod.uid, pod)
+    this.#count(pod, 1)
     addResources(this.requested, pod.requests)
     addResources(this.nonZeroRequested, pod.nonZeroRequests)
     if (hasAffinity(pod)) this.podsWithAffinity.set(pod.uid, pod)
@@ -70,11 +78,24 @@ export class NodeInfo implements NodeView {
     const pod = this.pods.get(uid)
     if (!pod) return
     this.pods.delete(uid)
+    this.#count(pod, -1)
     addResources(this.requested, pod.requests, -1)
     addResources(this.nonZeroRequested, pod.nonZeroRequests, -1)
     this.podsWithAffinity.delete(uid)
     this.podsWithRequiredAntiAffinity.delete(uid)
     if (pod.hostPorts.length > 0) this.hostPorts = [...this.pods.values()].flatMap(({ hostPorts }) => hostPorts)
+  }
+
+  #count(pod: PodInfo, change: 1 | -1): void {
+    const equivalent = this.equivalentPods.get(pod.signature) ?? { pod, count: 0 }
+    equivalent.count += change
+    if (equivalent.count > 0) this.equivalentPods.set(pod.signature, equivalent)
+    else this.equivalentPods.delete(pod.signature)
+    for (const claim of pod.claims) {
+      const users = (this.claimUsers.get(claim) ?? 0) + change
+      if (users > 0) this.claimUsers.set(claim, users)
+      else this.claimUsers.delete(claim)
+    }
   }
 
   clone(): NodeInfo {

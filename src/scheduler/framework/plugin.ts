@@ -8,12 +8,13 @@
  *                (PodGroupPostFilter)                                                               awaited, and no other pod has a cycle meanwhile
  *   binding      PreBind, Bind, PostBind                                                            awaited, beside other pods' cycles
  */
+
 import type { Labels } from '../../api/meta/labels.js'
 import type { ReplicaSet, StatefulSet } from '../../api/types/apps-v1.js'
 import type { PersistentVolume, PersistentVolumeClaim, ReplicationController, Service } from '../../api/types/core-v1.js'
 import type { PodDisruptionBudget } from '../../api/types/policy-v1.js'
 import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
-import type { StorageClass } from '../../api/types/storage-v1.js'
+import type { CSIDriver, CSINode, CSIStorageCapacity, StorageClass, VolumeAttachment } from '../../api/types/storage-v1.js'
 import type { Clock } from '../../base/clock.js'
 import type { Random } from '../../base/random.js'
 import type { Client } from '../../client/client.js'
@@ -23,6 +24,7 @@ import type { DeviceLedger } from '../devices/ledger.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
 import type { NodeInfo, NodeView } from './node-info.js'
+import type { PluginArgs } from './plugin-args.js'
 import type { PodInfo } from './pod-info.js'
 import type { Status } from './status.js'
 
@@ -154,6 +156,7 @@ export interface GroupView {
 /** What plugins may ask of the scheduler that runs them. */
 export interface Handle {
   readonly schedulerName: string
+  readonly args?: PluginArgs
   readonly clock: Clock
   readonly random: Random
   readonly client: Client
@@ -177,6 +180,10 @@ export interface Handle {
   persistentVolume(name: string): PersistentVolume | undefined
   persistentVolumes(): readonly PersistentVolume[]
   storageClass(name: string): StorageClass | undefined
+  csiNode(name: string): CSINode | undefined
+  csiDriver(name: string): CSIDriver | undefined
+  storageCapacities(storageClass: string): readonly CSIStorageCapacity[]
+  volumeAttachments(node: string): readonly VolumeAttachment[]
   /** By `namespace/name`; undefined while there is no such group. */
   podGroup(key: string): GroupView | undefined
   /** Claims for devices, and what there is for them; all profiles have the same. */

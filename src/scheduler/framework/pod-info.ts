@@ -26,6 +26,10 @@ export interface PodInfo {
   readonly name: string
   readonly namespace: string
   readonly labels: Labels
+  /** Equal for pods that selectors and pod affinity terms cannot tell apart, such as the replicas of a ReplicaSet. */
+  readonly signature: string
+  /** namespace/name of the PersistentVolumeClaims of its volumes. */
+  readonly claims: readonly string[]
   readonly priority: number
   readonly requests: Resources
   /** As requests, containers that say nothing counting as something; for scores only. */
@@ -57,6 +61,8 @@ export function podInfoOf(pod: Pod): PodInfo {
     name: pod.metadata.name,
     namespace: pod.metadata.namespace ?? '',
     labels: pod.metadata.labels ?? {},
+    signature: JSON.stringify([pod.metadata.namespace, pod.metadata.labels, !pod.metadata.deletionTimestamp, podAffinity, podAntiAffinity]),
+    claims: claimNames(pod).map(({ name }) => `${pod.metadata.namespace}/${name}`),
     priority: pod.spec?.priority ?? 0,
     requests: podRequests(pod),
     nonZeroRequests: podRequests(pod, { nonZero: true }),
@@ -101,7 +107,7 @@ function termQuery(owner: Pod, { labelSelector, matchLabelKeys = [], mismatchLab
   const query = queryOf(labelSelector)
   if (query === 'nothing') return query
   const labels = owner.metadata.labels ?? {}
-  const have = (key: string) => labels[key] !== undefined
+  const have = (key: string) => Object.hasOwn(labels, key)
   return [
     ...query,
     ...matchLabelKeys.filter(have).map((key) => requirement(key, 'in', [labels[key] ?? ''])),
@@ -116,4 +122,17 @@ export function queryOf(selector: LabelSelector | undefined): LabelQuery {
   } catch {
     return 'nothing'
   }
+}
+
+interface ClaimName {
+  readonly name: string
+  /** Made for an ephemeral volume of the pod. */
+  readonly isOwn: boolean
+}
+
+export function claimNames({ metadata, spec }: Pick<Pod, 'metadata' | 'spec'>): ClaimName[] {
+  return (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }): ClaimName[] => {
+    if (persistentVolumeClaim) return [{ name: persistentVolumeClaim.claimName, isOwn: false }]
+    return ephemeral ? [{ name: `${metadata.name}-${name}`, isOwn: true }] : []
+  })
 }

@@ -76,12 +76,19 @@ export function podRequests(pod: Pod, { nonZero = false } = {}): Map<string, num
   }
   raiseTo(total, initialization)
   for (const [name, text] of Object.entries(spec.resources?.requests ?? {})) if (isPodLevel(name)) total.set(name, amountOf(name, text))
+  if (spec.resources?.requests && status.resources)
+    for (const [name, amount] of containerRequests(spec, status, infeasible))
+      if (isPodLevel(name) && name in spec.resources.requests) total.set(name, amount)
   addResources(total, resourcesOf(spec.overhead))
   return total
 }
 
 /** While a resize is under way a container counts as the most of what it wants, was given and has. */
-function containerRequests(container: Container, status: ContainerStatus | undefined, infeasible: boolean): Map<string, number> {
+function containerRequests(
+  container: Pick<Container, 'resources'>,
+  status: Pick<ContainerStatus, 'resources' | 'allocatedResources'> | undefined,
+  infeasible: boolean,
+): Map<string, number> {
   const wanted = resourcesOf(container.resources?.requests)
   if (!status?.resources?.requests && !status?.allocatedResources) return wanted
   const given = resourcesOf(status.resources?.requests)

@@ -2,7 +2,7 @@
  * A profile's plugins, run point by point (framework/runtime/framework.go). It owns the rules that hold whatever the
  * plugins are: who is skipped, whose answer ends a point, how scores are weighed, that pods nominated to a node count.
  */
-import { assert } from '../../base/assert.js'
+import { assert, InvariantError } from '../../base/assert.js'
 import type { CycleState } from './cycle-state.js'
 import type { ClusterEvent } from './events.js'
 import type { NodeInfo, NodeView } from './node-info.js'
@@ -56,6 +56,9 @@ export class Framework {
   readonly #scores: readonly With<'score'>[]
   readonly #services: Services
   readonly #waiting
+  /** One event is offered to every waiting pod in turn, and one cycle filters every node in turn, so the last lookup is kept. */
+  #lastEvent: { readonly event: ClusterEvent; readonly byPlugin: ReadonlyMap<string, readonly EventRegistration[]> } | undefined
+  #lastCycle: { readonly state: CycleState; readonly filters: readonly With<'filter'>[] } | undefined
 
   constructor(schedulerName: string, choices: readonly PluginChoice[], services: Services) {
     this.schedulerName = schedulerName
@@ -100,10 +103,11 @@ export class Framework {
   /** The registrations of `plugin` for this event. */
   registrations(plugin: string, event: ClusterEvent): readonly EventRegistration[] {
     if (event.type === 'Wildcard') return []
-    const { type, action } = event
-    return (this.#plugins.find(({ name }) => name === plugin)?.events ?? []).filter(
-      (one) => one.type === type && one.actions.includes(action),
-    )
+    if (this.#lastEvent?.event !== event) {
+      const applies = ({ type, actions }: EventRegistration) => type === event.type && actions.includes(event.action)
+      this.#lastEvent = { event, byPlugin: new Map(this.#plugins.map(({ name, events = [] }) => [name, events.filter(applies)])) }
+    }
+    return this.#lastEvent.byPlugin.get(plugin) ?? []
   }
 
   preEnqueue(pod: PodInfo): Status {
@@ -141,8 +145,9 @@ export class Framework {
 
   /** The first refusal, or success. */
   filter(state: CycleState, pod: PodInfo, node: NodeView): Status {
-    for (const plugin of this.#filters) {
-      if (state.skippedFilters.has(plugin.name)) continue
+    if (this.#lastCycle?.state !== state)
+      this.#lastCycle = { state, filters: this.#filters.filter(({ name }) => !state.skippedFilters.has(name)) }
+    for (const plugin of this.#lastCycle.filters) {
       const status = plugin.filter(state, pod, node)
       if (status.code !== 'Success')
         return isRejected(status)
@@ -157,9 +162,9 @@ export class Framework {
    * because of them must fit without them too, since they may never come.
    */
   filterWithNominated(state: CycleState, pod: PodInfo, node: NodeInfo): Status {
-    const coming = this.#services
-      .nominated(node.name)
-      .filter((one) => one.uid !== pod.uid && one.priority >= pod.priority && !node.pods.has(one.uid))
+    const nominated = this.#services.nominated(node.name)
+    if (nominated.length === 0) return this.filter(state, pod, node)
+    const coming = nominated.filter((one) => one.uid !== pod.uid && one.priority >= pod.priority && !node.pods.has(one.uid))
     if (coming.length === 0) return this.filter(state, pod, node)
     const [crowded, thought] = [node.clone(), state.clone()]
     for (const one of coming) {
@@ -208,8 +213,10 @@ export class Framework {
       const scores: NodeScore[] = nodes.map((node) => ({ name: node.name, score: plugin.score(state, pod, node) }))
       plugin.normalizeScores?.(state, pod, scores)
       const weight = this.#weights.get(plugin.name) ?? 1
-      for (const [i, { name, score }] of scores.entries()) {
-        assert(score >= 0 && score <= scoreMax, `plugin ${plugin.name} scores ${name} from 0 to ${scoreMax}, not ${score}`)
+      for (let i = 0; i < scores.length; i++) {
+        const { name, score } = scores[i] as NodeScore
+        if (!(score >= 0 && score <= scoreMax))
+          throw new InvariantError(`plugin ${plugin.name} scores ${name} from 0 to ${scoreMax}, not ${score}`)
         totals[i] = (totals[i] ?? 0) + score * weight
       }
     }

@@ -1,7 +1,8 @@
 /**
  * The in-tree plugins in the order of kube-scheduler's default profile, with the weights of their scores
- * (apis/config/v1/default_plugins.go). Of those about volumes there is one.
+ * (apis/config/v1/default_plugins.go).
  */
+
 import type { PluginFactory } from '../framework/plugin.js'
 import { defaultBinder } from './default-binder.js'
 import { defaultPreemption } from './default-preemption.js'
@@ -10,11 +11,13 @@ import { gangScheduling } from './gang-scheduling.js'
 import { imageLocality } from './image-locality.js'
 import { interPodAffinity } from './inter-pod-affinity.js'
 import { nodeAffinity } from './node-affinity.js'
+import { nodeDeclaredFeatures } from './node-declared-features.js'
 import { nodeName } from './node-name.js'
 import { nodePorts } from './node-ports.js'
 import { nodeResourcesBalancedAllocation } from './node-resources-balanced-allocation.js'
 import { nodeResourcesFit } from './node-resources-fit.js'
 import { nodeUnschedulable } from './node-unschedulable.js'
+import { nodeVolumeLimits } from './node-volume-limits.js'
 import { podGroupPodsCount } from './pod-group-pods-count.js'
 import { prioritySort } from './priority-sort.js'
 import { schedulingGates } from './scheduling-gates.js'
@@ -22,6 +25,8 @@ import { taintToleration } from './taint-toleration.js'
 import { topologyPlacementGenerator } from './topology-placement-generator.js'
 import { topologySpread } from './topology-spread.js'
 import { volumeBinding } from './volume-binding.js'
+import { volumeRestrictions } from './volume-restrictions.js'
+import { volumeZone } from './volume-zone.js'
 
 export interface CataloguedPlugin {
   readonly factory: PluginFactory
@@ -37,7 +42,10 @@ const plugins = {
   NodeAffinity: { factory: nodeAffinity, weight: 2 },
   NodePorts: { factory: nodePorts, weight: 1 },
   NodeResourcesFit: { factory: nodeResourcesFit, weight: 1 },
+  VolumeRestrictions: { factory: volumeRestrictions, weight: 1 },
+  NodeVolumeLimits: { factory: nodeVolumeLimits, weight: 1 },
   VolumeBinding: { factory: volumeBinding, weight: 1 },
+  VolumeZone: { factory: volumeZone, weight: 1 },
   PodTopologySpread: { factory: topologySpread, weight: 2 },
   InterPodAffinity: { factory: interPodAffinity, weight: 2 },
   // Before preemption: it is better to take devices from a claim that nobody uses than to stop a pod.
@@ -46,6 +54,7 @@ const plugins = {
   NodeResourcesBalancedAllocation: { factory: nodeResourcesBalancedAllocation, weight: 1 },
   ImageLocality: { factory: imageLocality, weight: 1 },
   DefaultBinder: { factory: defaultBinder, weight: 1 },
+  NodeDeclaredFeatures: { factory: nodeDeclaredFeatures, weight: 1 },
 } as const satisfies Record<string, CataloguedPlugin>
 
 export type PluginName = keyof typeof plugins

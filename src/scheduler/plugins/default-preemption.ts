@@ -3,29 +3,19 @@
  * is decided in the cycle on copies; the victims are taken off beside it, and until that is done the pod is held back
  * (../preemption/executor.ts). For a group of pods the victims can be anywhere. plugins/defaultpreemption, framework/preemption.
  */
+
 import type { Pod } from '../../api/types/core-v1.js'
 import { keyOf } from '../../client/resources.js'
+import { type Candidate, candidateReview } from '../framework/candidates.js'
 import type { CycleState } from '../framework/cycle-state.js'
 import { Diagnosis } from '../framework/fit-error.js'
 import type { NodeInfo } from '../framework/node-info.js'
 import type { Handle, NodeStatuses, Plugin, PluginFactory, PostFilterResult } from '../framework/plugin.js'
 import { groupKeyOf, isTerminating, type PodInfo, podStartTime } from '../framework/pod-info.js'
 import { type Status, success, unresolvable, unschedulable } from '../framework/status.js'
-import { type Budget, budgetsOf, splitByBudgets } from '../preemption/budgets.js'
+import { budgetsOf, splitByBudgets } from '../preemption/budgets.js'
 import { createPreemptionExecutor, disruptionReason } from '../preemption/executor.js'
 import { selectGroupVictims } from '../preemption/group-victims.js'
-
-/** Nodes to try: this share of those that could help, and at least so many. */
-const candidatePercentMin = 10
-const candidatesMin = 100
-
-interface Candidate {
-  readonly node: string
-  /** Most important first. */
-  readonly victims: readonly PodInfo[]
-  /** Victims that their disruption budgets would have spared. */
-  readonly violations: number
-}
 
 export const defaultPreemption: PluginFactory = (handle) => {
   const attempts = handle.metrics.counter('scheduler_preemption_attempts_total', 'Total preemption attempts in the cluster till now')
@@ -54,7 +44,7 @@ export const defaultPreemption: PluginFactory = (handle) => {
       const objection = leftToGroup(handle, newest) ?? notEligible(handle, newest, statuses)
       if (objection !== undefined) return { status: prefixed(unschedulable(objection)) }
       const { candidates, diagnosis } = findCandidates(handle, state, newest, statuses)
-      const best = pickCandidate(candidates, handle.clock.now())
+      const best = pickCandidate(state.read(candidateReview)?.(candidates) ?? candidates, handle.clock.now())
       if (!best) return { status: prefixed(unschedulable(diagnosis.message())), nominatedNode: '' }
       const { uid, key, priority } = newest
       executor.start({ type: 'pod', uid, key, priority, pods: [newest] }, best.victims, best.node)
@@ -125,13 +115,14 @@ function findCandidates(
   const diagnosis = new Diagnosis(snapshot)
   diagnosis.absent = unresolvable('Preemption is not helpful for scheduling')
   const nodes = statuses.withCode('Unschedulable')
-  const wanted = Math.min(nodes.length, Math.max(Math.floor((nodes.length * candidatePercentMin) / 100), candidatesMin))
+  const { minCandidateNodesPercentage = 10, minCandidateNodesAbsolute = 100 } = handle.args?.DefaultPreemption ?? {}
+  const wanted = Math.min(nodes.length, Math.max(Math.floor((nodes.length * minCandidateNodesPercentage) / 100), minCandidateNodesAbsolute))
   const offset = nodes.length > 0 ? handle.random.below(nodes.length) : 0
   const [sparing, violating]: [Candidate[], Candidate[]] = [[], []]
   for (let i = 0; i < nodes.length; i++) {
     const node = snapshot.get(nodes[(offset + i) % nodes.length]?.name ?? '')
     if (!node) continue
-    const found = selectVictims(handle, state.clone(), pod, node.clone(), budgetsOf(handle))
+    const found = selectVictims(handle, state, pod, node)
     if ('code' in found) diagnosis.set(node.name, found)
     else if (found.violations === 0) sparing.push(found)
     else violating.push(found)
@@ -140,10 +131,11 @@ function findCandidates(
   return { candidates: [...sparing, ...violating], diagnosis }
 }
 
-/** Takes all lesser pods off and puts back as many as fit beside the pod, the most important first. Changes `state` and `node`. */
-function selectVictims(handle: Handle, state: CycleState, pod: PodInfo, node: NodeInfo, budgets: readonly Budget[]): Candidate | Status {
-  const lesser = [...node.pods.values()].filter(({ priority }) => priority < pod.priority)
+/** Takes all lesser pods off and puts back as many as fit beside the pod, the most important first. */
+function selectVictims(handle: Handle, cycleState: CycleState, pod: PodInfo, original: NodeInfo): Candidate | Status {
+  const lesser = [...original.pods.values()].filter(({ priority }) => priority < pod.priority)
   if (lesser.length === 0) return unresolvable('No preemption victims found for incoming pod')
+  const [state, node, budgets] = [cycleState.clone(), original.clone(), budgetsOf(handle)]
   const off = (other: PodInfo) => {
     node.remove(other.uid)
     handle.removePod(state, pod, other, node)
@@ -165,6 +157,7 @@ function selectVictims(handle: Handle, state: CycleState, pod: PodInfo, node: No
   const { violating, sparing } = splitByBudgets(lesser.sort(important), (other) => [other], budgets)
   const violations = violating.filter((other) => !reprieve(other)).length
   for (const other of sparing) reprieve(other)
+  if (victims.length === 0) return unresolvable('Preemption is not helpful for scheduling')
   return { node: node.name, victims: victims.sort(important), violations }
 }
 

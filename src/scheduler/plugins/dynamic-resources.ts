@@ -140,7 +140,7 @@ export const dynamicResources: PluginFactory = (handle) => {
       })
       if (work.allocator) {
         const { clock } = handle
-        const deadline = clock.monotonic() + filterTimeoutMs
+        const deadline = clock.monotonic() + ((handle.args?.DynamicResources?.filterTimeout ?? filterTimeoutMs) || Number.POSITIVE_INFINITY)
         const result = work.allocator.allocate(
           node,
           [...withoutDevices(claims), ...(extended ? [extended.claim] : [])],
@@ -264,9 +264,9 @@ function objectionTo(handle: Handle, claim: ResourceClaim): string | undefined {
 }
 
 /** Whether the claim's devices should have been made ready and were not. */
-function isGivenUp({ clock }: Handle, claim: ResourceClaim): boolean {
+function isGivenUp({ clock, args }: Handle, claim: ResourceClaim): boolean {
   const readiness = readinessOf(claim)
-  return typeof readiness === 'object' || (!readiness && isOverdue(claim, clock.now()))
+  return typeof readiness === 'object' || (!readiness && isOverdue(claim, clock.now(), args?.DynamicResources?.bindingTimeout))
 }
 
 /** A claim that lost its devices may leave them to the pod's; and a change of the pod's own status or its coming may help. */
@@ -293,8 +293,8 @@ function scoreOf(claims: readonly ResourceClaim[], found: readonly AllocationRes
 }
 
 async function untilReady(handle: Handle, claims: readonly ResourceClaim[]): Promise<Status> {
-  const { clock, signal } = handle
-  const deadline = clock.monotonic() + bindingTimeoutMs
+  const { clock, signal, args } = handle
+  const deadline = clock.monotonic() + (args?.DynamicResources?.bindingTimeout ?? bindingTimeoutMs)
   for (;;) {
     const now = claims.map((claim) => handle.devices().claim(keyOf(claim)))
     const states = now.map((claim) => claim && readinessOf(claim))
@@ -303,7 +303,7 @@ async function untilReady(handle: Handle, claims: readonly ResourceClaim[]): Pro
     const failure = states.find((one) => typeof one === 'object')
     if (failure) return failed(failure.failure)
     if (!states.includes(false)) return success
-    const late = now.find((claim) => claim && isOverdue(claim, clock.now()))
+    const late = now.find((claim) => claim && isOverdue(claim, clock.now(), args?.DynamicResources?.bindingTimeout))
     if (late) return failed(`device binding timeout: claim=${late.metadata.name}`)
     if (clock.monotonic() > deadline) return failed('device binding timeout: context deadline exceeded')
     await sleep(clock, pollMs, signal)

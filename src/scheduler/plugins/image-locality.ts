@@ -2,26 +2,36 @@
  * ImageLocality: better are nodes that have the pod's images, the more bytes the better; an image counts less while few
  * nodes have it, so that pods do not pile up where it came first. plugins/imagelocality.
  */
+
+import type { StateKey } from '../framework/cycle-state.js'
 import { type PluginFactory, scoreMax } from '../framework/plugin.js'
+import { success } from '../framework/status.js'
 
 const mebibyte = 1024 * 1024
 const bytesMin = 23 * mebibyte
 /** Per container. */
 const bytesMax = 1000 * mebibyte
 
+const imagesKey: StateKey<{ readonly names: readonly string[]; readonly containers: number }> = { name: 'ImageLocality' }
+
 export const imageLocality: PluginFactory = (handle) => ({
   name: 'ImageLocality',
-  score(_state, { pod }, { images }) {
+  preScore(state, { pod: { spec } }) {
+    const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ image = '' }) => image)
+    const volumes = (spec?.volumes ?? []).flatMap(({ image }) => image?.reference ?? [])
+    state.write(imagesKey, { names: [...containers, ...volumes].map(normalizedImage), containers: containers.length })
+    return success
+  },
+  score(state, _pod, { images }) {
     if (images.size === 0) return 0
     const snapshot = handle.snapshot()
-    const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]
+    const { names = [], containers = 1 } = state.read(imagesKey) ?? {}
     let bytes = 0
-    for (const { image } of containers) {
-      const name = normalizedImage(image ?? '')
+    for (const name of names) {
       const size = images.get(name)
       if (size !== undefined) bytes += Math.floor((size * snapshot.imageNodes(name)) / snapshot.nodes.length)
     }
-    const most = bytesMax * containers.length
+    const most = bytesMax * containers
     return Math.floor((scoreMax * (Math.min(Math.max(bytes, bytesMin), most) - bytesMin)) / (most - bytesMin))
   },
 })

@@ -17,9 +17,6 @@ import { type Status, skip, success, unresolvable, unschedulable } from '../fram
 const affinityRefusal = unresolvable("node(s) didn't match pod affinity rules")
 const antiAffinityRefusal = unschedulable("node(s) didn't match pod anti-affinity rules")
 const existingRefusal = unschedulable("node(s) didn't satisfy existing pods anti-affinity rules")
-/** What a required affinity of an existing pod is worth to a newcomer that meets it (hardPodAffinityWeight). */
-const requiredAffinityWeight = 1
-
 /** Topology key → value → amount. */
 type Domains = Map<string, Map<string, number>>
 
@@ -63,7 +60,7 @@ export const interPodAffinity: PluginFactory = (handle) => {
       const made: Counts = { affinity: new Map(), antiAffinity: new Map(), existing: new Map() }
       const asks = pod.requiredAffinity.length + pod.requiredAntiAffinity.length > 0
       for (const node of asks ? snapshot.nodes : snapshot.nodesWithRequiredAntiAffinity())
-        for (const other of (asks ? node.pods : node.podsWithRequiredAntiAffinity).values()) count(made, pod, other, node, 1)
+        for (const others of node.equivalentPods.values()) count(made, pod, others.pod, node, others.count)
       if (!asks && made.existing.size === 0) return { status: skip }
       state.write(counts, made)
       return { status: success }
@@ -88,7 +85,7 @@ export const interPodAffinity: PluginFactory = (handle) => {
     },
     score(state, _pod, { labels }) {
       let sum = 0
-      for (const [key, values] of state.read(scores) ?? []) sum += values.get(labels[key] ?? '') ?? 0
+      for (const [key, values] of state.read(scores) ?? []) if (labels[key] !== undefined) sum += values.get(labels[key]) ?? 0
       return sum
     },
     normalizeScores(_state, _pod, list) {
@@ -131,15 +128,17 @@ function preferences(handle: Handle, pod: PodInfo): Domains {
   const made: Domains = new Map()
   const snapshot: Snapshot = handle.snapshot()
   const asks = pod.preferredAffinity.length + pod.preferredAntiAffinity.length > 0
+  const { hardPodAffinityWeight = 1, ignorePreferredTermsOfExistingPods } = handle.args?.InterPodAffinity ?? {}
+  if (ignorePreferredTermsOfExistingPods && !asks) return made
   const own = handle.namespaceLabels(pod.namespace)
   for (const node of asks ? snapshot.nodes : snapshot.nodesWithAffinity())
-    for (const other of (asks ? node.pods : node.podsWithAffinity).values()) {
+    for (const { pod: other, count } of node.equivalentPods.values()) {
       const labels = asks ? handle.namespaceLabels(other.namespace) : undefined
-      for (const term of pod.preferredAffinity) if (term.matches(other, labels)) add(made, node, term, term.weight)
-      for (const term of pod.preferredAntiAffinity) if (term.matches(other, labels)) add(made, node, term, -term.weight)
-      for (const term of other.requiredAffinity) if (term.matches(pod, own)) add(made, node, term, requiredAffinityWeight)
-      for (const term of other.preferredAffinity) if (term.matches(pod, own)) add(made, node, term, term.weight)
-      for (const term of other.preferredAntiAffinity) if (term.matches(pod, own)) add(made, node, term, -term.weight)
+      for (const term of pod.preferredAffinity) if (term.matches(other, labels)) add(made, node, term, term.weight * count)
+      for (const term of pod.preferredAntiAffinity) if (term.matches(other, labels)) add(made, node, term, -term.weight * count)
+      for (const term of other.requiredAffinity) if (term.matches(pod, own)) add(made, node, term, hardPodAffinityWeight * count)
+      for (const term of other.preferredAffinity) if (term.matches(pod, own)) add(made, node, term, term.weight * count)
+      for (const term of other.preferredAntiAffinity) if (term.matches(pod, own)) add(made, node, term, -term.weight * count)
     }
   return made
 }
@@ -174,7 +173,8 @@ function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean 
     (pod.requiredAntiAffinity.some((term) => term.matches(other, handle.namespaceLabels(other.namespace))) ||
       other.requiredAntiAffinity.some((term) => term.matches(pod, own)))
   const [old, now] = [event.old && podInfoOf(event.old), event.pod && podInfoOf(event.pod)]
-  return (near(now) && !near(old)) || (apart(old) && !apart(now))
+  // When the last of its peers goes, a pod with affinity to its own kind may start anywhere.
+  return (near(now) !== near(old) && (near(now) || near(pod))) || (apart(old) && !apart(now))
 }
 
 /** A node that has come into, or left, a domain the pod speaks of. */

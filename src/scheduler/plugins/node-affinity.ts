@@ -1,42 +1,52 @@
 /** NodeAffinity: spec.nodeSelector and node affinity, required and preferred (plugins/nodeaffinity). */
 
-import { matchesNodeSelectorTerm, matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
-import type { NodeAffinity, PreferredSchedulingTerm } from '../../api/types/core-v1.js'
+import { matchesNodeSelector, matchesNodeSelectorTerm, matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
+import type { Node, NodeAffinity, Pod, PreferredSchedulingTerm } from '../../api/types/core-v1.js'
 import { normalizeScores } from '../framework/normalize.js'
 import type { PluginFactory } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
-import { skip, success, unresolvable } from '../framework/status.js'
+import { type Status, skip, success, unresolvable } from '../framework/status.js'
 
 const refusal = unresolvable("node(s) didn't match Pod's node affinity/selector")
+const enforcedRefusal = unresolvable("node(s) didn't match scheduler-enforced node affinity")
 const conflict = unresolvable('pod affinity terms conflict')
 
-export const nodeAffinity: PluginFactory = () => ({
-  name: 'NodeAffinity',
-  events: [
-    {
-      type: 'Node',
-      actions: ['Add', 'UpdateLabel'],
-      hint: ({ pod }, event) =>
-        event.type === 'Node' &&
-        event.node !== undefined &&
-        matchesRequiredNodeAffinity(pod, event.node) &&
-        !(event.old && matchesRequiredNodeAffinity(pod, event.old)),
+export const nodeAffinity: PluginFactory = ({ args }) => {
+  const added = args?.NodeAffinity?.addedAffinity
+  const enforced = added?.requiredDuringSchedulingIgnoredDuringExecution
+  const preferred = (pod: PodInfo) => [...preferences(pod), ...(added?.preferredDuringSchedulingIgnoredDuringExecution ?? [])]
+  const check = (pod: Pod, node: Node): Status => {
+    if (enforced && !matchesNodeSelector(enforced, node)) return enforcedRefusal
+    return matchesRequiredNodeAffinity(pod, node) ? success : refusal
+  }
+  return {
+    name: 'NodeAffinity',
+    events: [
+      {
+        type: 'Node',
+        actions: ['Add', 'UpdateLabel'],
+        hint: ({ pod }, event) =>
+          event.type === 'Node' &&
+          event.node !== undefined &&
+          check(pod, event.node) === success &&
+          !(event.old && check(pod, event.old) === success),
+      },
+    ],
+    preFilter(_state, { pod }) {
+      const affinity = pod.spec?.affinity?.nodeAffinity
+      if (!enforced && !affinity?.requiredDuringSchedulingIgnoredDuringExecution && Object.keys(pod.spec?.nodeSelector ?? {}).length === 0)
+        return { status: skip }
+      const nodes = namedNodes(affinity)
+      if (!nodes) return { status: success }
+      return nodes.size === 0 ? { status: conflict } : { status: success, nodes }
     },
-  ],
-  preFilter(_state, { pod }) {
-    const affinity = pod.spec?.affinity?.nodeAffinity
-    if (!affinity?.requiredDuringSchedulingIgnoredDuringExecution && Object.keys(pod.spec?.nodeSelector ?? {}).length === 0)
-      return { status: skip }
-    const nodes = namedNodes(affinity)
-    if (!nodes) return { status: success }
-    return nodes.size === 0 ? { status: conflict } : { status: success, nodes }
-  },
-  filter: (_state, { pod }, { node }) => (matchesRequiredNodeAffinity(pod, node) ? success : refusal),
-  preScore: (_state, pod) => (preferences(pod).length === 0 ? skip : success),
-  score: (_state, pod, { node }) =>
-    preferences(pod).reduce((sum, { weight, preference }) => sum + (matchesNodeSelectorTerm(preference, node) ? weight : 0), 0),
-  normalizeScores: (_state, _pod, scores) => normalizeScores(scores),
-})
+    filter: (_state, { pod }, { node }) => check(pod, node),
+    preScore: (_state, pod) => (preferred(pod).length === 0 ? skip : success),
+    score: (_state, pod, { node }) =>
+      preferred(pod).reduce((sum, { weight, preference }) => sum + (matchesNodeSelectorTerm(preference, node) ? weight : 0), 0),
+    normalizeScores: (_state, _pod, scores) => normalizeScores(scores),
+  }
+}
 
 function preferences({ pod }: PodInfo): readonly PreferredSchedulingTerm[] {
   return (pod.spec?.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).filter(

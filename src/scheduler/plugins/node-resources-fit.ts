@@ -1,59 +1,50 @@
 /**
  * NodeResourcesFit: what a pod requests must be left on the node; among the nodes that fit, emptier ones are better
- * (LeastAllocated over cpu and memory). Of the places for a group of pods the fullest is the best (MostAllocated), so that large ones stay
+ * (LeastAllocated over cpu and memory, by default). Of the places for a group of pods the fullest is the best (MostAllocated), so that large ones stay
  * free for large groups. plugins/noderesources/fit.go, least_allocated.go, most_allocated.go.
  */
+
 import { classOfResource } from '../../api/devices/extended-resources.js'
 import type { Node } from '../../api/types/core-v1.js'
 import type { NodeView } from '../framework/node-info.js'
 import { type PluginFactory, scoreMax } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
+import { resourceScorer, resourcesOrDefault } from '../framework/resource-scores.js'
 import { type Resources, resourcesOf } from '../framework/resources.js'
 import { type Status, success } from '../framework/status.js'
 
-/** Resource → weight in the score. */
-const scored: Resources = new Map([
-  ['cpu', 1],
-  ['memory', 1],
-])
-
-/** Whether a resource that a node does not have may be had as devices; DynamicResources looks after it then. */
-type IsDevice = (name: string) => boolean
+/** Whether a resource is left to an extender, or to DynamicResources because the node offers it as devices. */
+type IsDelegated = (name: string, capacity: number) => boolean
 
 export const nodeResourcesFit: PluginFactory = (handle) => {
-  const isDevice: IsDevice = (name) => classOfResource(name, handle.devices().deviceClasses()) !== undefined
+  const { ignoredResources = [], ignoredResourceGroups = [], scoringStrategy } = handle.args?.NodeResourcesFit ?? {}
+  const scorer = resourceScorer(scoringStrategy)
+  const isIgnored = (name: string) =>
+    name.includes('/') && (ignoredResources.includes(name) || ignoredResourceGroups.some((group) => name.startsWith(`${group}/`)))
+  const isDelegated: IsDelegated = (name, capacity) =>
+    isIgnored(name) || (capacity === 0 && classOfResource(name, handle.devices().deviceClasses()) !== undefined)
   return {
     name: 'NodeResourcesFit',
     events: [
       { type: 'AssignedPod', actions: ['Delete', 'UpdateScaleDown'] },
       { type: 'UnscheduledPod', actions: ['UpdateScaleDown'] },
+      { type: 'DeviceClass', actions: ['Add', 'Update'] },
       {
         type: 'Node',
         actions: ['Add', 'UpdateAllocatable'],
         hint: (pod, event) =>
           event.type === 'Node' &&
           event.node !== undefined &&
-          couldHold(event.node, pod, isDevice) &&
+          couldHold(event.node, pod, isDelegated) &&
           !(event.old && allocatableShrank(event.old, event.node, pod)),
       },
     ],
-    filter: (_state, pod, node) => fits(pod, node, isDevice),
-    score(_state, { nonZeroRequests }, { allocatable, nonZeroRequested }) {
-      let sum = 0
-      let weights = 0
-      for (const [name, weight] of scored) {
-        const capacity = allocatable.get(name) ?? 0
-        if (capacity === 0) continue
-        const wanted = (nonZeroRequested.get(name) ?? 0) + (nonZeroRequests.get(name) ?? 0)
-        sum += (wanted > capacity ? 0 : Math.floor(((capacity - wanted) * scoreMax) / capacity)) * weight
-        weights += weight
-      }
-      return weights === 0 ? 0 : Math.floor(sum / weights)
-    },
+    filter: (_state, pod, node) => fits(pod, node, isDelegated),
+    score: (_state, pod, node) => scorer(node.allocatable, node.nonZeroRequested, pod.nonZeroRequests),
     scorePlacement(_group, { nodes, pods }) {
       let sum = 0
       let weights = 0
-      for (const [name, weight] of scored) {
+      for (const { name, weight = 1 } of resourcesOrDefault(scoringStrategy?.resources)) {
         const total = (amounts: readonly Resources[]) => amounts.reduce((all, one) => all + (one.get(name) ?? 0), 0)
         const capacity = total(nodes.map(({ allocatable }) => allocatable))
         if (capacity === 0) continue
@@ -68,14 +59,14 @@ export const nodeResourcesFit: PluginFactory = (handle) => {
 }
 
 /** All that is short is told, and whether an empty node would do. */
-function fits({ requests }: PodInfo, { allocatable, requested, pods }: NodeView, isDevice: IsDevice): Status {
+function fits({ requests }: PodInfo, { allocatable, requested, pods }: NodeView, isDelegated: IsDelegated): Status {
   const reasons: string[] = []
   let hopeless = false
   if (pods.size + 1 > (allocatable.get('pods') ?? 0)) reasons.push('Too many pods')
   for (const [name, wanted] of requests) {
     if (wanted === 0) continue
     const capacity = allocatable.get(name) ?? 0
-    if (wanted <= capacity - (requested.get(name) ?? 0) || (capacity === 0 && isDevice(name))) continue
+    if (wanted <= capacity - (requested.get(name) ?? 0) || isDelegated(name, capacity)) continue
     reasons.push(`Insufficient ${name}`)
     if (wanted > capacity) hopeless = true
   }
@@ -83,13 +74,13 @@ function fits({ requests }: PodInfo, { allocatable, requested, pods }: NodeView,
 }
 
 /** Whether the node could hold the pod if it were empty. */
-function couldHold(node: Node, { requests }: PodInfo, isDevice: IsDevice): boolean {
+function couldHold(node: Node, { requests }: PodInfo, isDelegated: IsDelegated): boolean {
   const allocatable = resourcesOf(node.status?.allocatable)
   return (
     (allocatable.get('pods') ?? 0) > 0 &&
     [...requests].every(([name, wanted]) => {
       const capacity = allocatable.get(name) ?? 0
-      return wanted <= capacity || (capacity === 0 && isDevice(name))
+      return wanted <= capacity || isDelegated(name, capacity)
     })
   )
 }

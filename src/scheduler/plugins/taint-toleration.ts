@@ -31,9 +31,10 @@ export const taintToleration: PluginFactory = () => ({
     return success
   },
   score(state, _pod, { node }) {
+    if (!node.spec?.taints) return 0
     const tolerations = state.read(softTolerations) ?? []
     const soft = (taint: Taint) => taint.effect === 'PreferNoSchedule' && !tolerations.some((one) => tolerates(one, taint))
-    return (node.spec?.taints ?? []).filter(soft).length
+    return node.spec.taints.filter(soft).length
   },
   normalizeScores: (_state, _pod, scores) => normalizeScores(scores, { reverse: true }),
 })

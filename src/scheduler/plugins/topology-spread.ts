@@ -61,12 +61,12 @@ export const topologySpread: PluginFactory = (handle) => {
   const plugin: Plugin = {
     name: 'PodTopologySpread',
     events: [
-      { type: 'AssignedPod', actions: ['Add', 'UpdateLabel', 'Delete'], hint: podMayHelp },
+      { type: 'AssignedPod', actions: ['Add', 'UpdateLabel', 'Delete'], hint: (pod, event) => podMayHelp(handle, pod, event) },
       { type: 'UnscheduledPod', actions: ['UpdateLabel', 'UpdateToleration'] },
-      { type: 'Node', actions: ['Add', 'Delete', 'UpdateLabel', 'UpdateTaint'], hint: nodeMayHelp },
+      { type: 'Node', actions: ['Add', 'Delete', 'UpdateLabel', 'UpdateTaint'], hint: (pod, event) => nodeMayHelp(handle, pod, event) },
     ],
     preFilter(state, pod, snapshot) {
-      const constraints = constraintsOf(pod, 'DoNotSchedule')
+      const constraints = constraintsOf(handle, pod, 'DoNotSchedule')
       if (constraints.length === 0) return { status: skip }
       const spreads = constraints.map((constraint): Spread => ({ constraint, pods: new Map(), least: undefined }))
       for (const node of snapshot.nodes) {
@@ -91,9 +91,9 @@ export const topologySpread: PluginFactory = (handle) => {
     },
     preScore(state, pod, nodes) {
       const own = (pod.pod.spec?.topologySpreadConstraints ?? []).length > 0
-      const constraints = own ? constraintsOf(pod, 'ScheduleAnyway') : defaultConstraints(handle, pod)
+      const constraints = constraintsOf(handle, pod, 'ScheduleAnyway')
       if (constraints.length === 0) return skip
-      state.write(soft, softSpread(handle, pod, nodes, constraints, own))
+      state.write(soft, softSpread(handle, pod, nodes, constraints, own || handle.args?.PodTopologySpread?.defaultingType === 'List'))
       return success
     },
     score(state, pod, node) {
@@ -118,24 +118,24 @@ function softSpread(
   pod: PodInfo,
   nodes: readonly NodeView[],
   constraints: readonly Constraint[],
-  own: boolean,
+  requiresAllKeys: boolean,
 ): SoftSpread {
   // By default constraints a node without a zone can still be spread over by host.
-  const complete = ({ labels }: NodeView) => !own || hasKeys(labels, constraints)
+  const complete = ({ labels }: NodeView) => !requiresAllKeys || hasKeys(labels, constraints)
   const ignored = new Set(nodes.filter((node) => !complete(node)).map(({ name }) => name))
-  const pods = constraints.map(() => new Map<string, number>())
-  for (const node of nodes) {
-    if (ignored.has(node.name)) continue
-    for (const [i, { key }] of constraints.entries()) if (key !== hostname) pods[i]?.set(node.labels[key] ?? '', 0)
-  }
-  const weights = constraints.map(({ key }, i) => Math.log((key === hostname ? nodes.length - ignored.size : (pods[i]?.size ?? 0)) + 2))
-  for (const node of handle.snapshot().nodes) {
-    if (!complete(node)) continue
-    for (const [i, constraint] of constraints.entries()) {
-      const domain = node.labels[constraint.key] ?? ''
-      if (pods[i]?.has(domain) && includes(constraint, pod, node.node)) bump(pods[i], domain, matching(node, pod, constraint))
+  const scored = ignored.size === 0 ? nodes : nodes.filter(complete)
+  const pods = constraints.map((constraint) => {
+    const counts = new Map<string, number>()
+    if (constraint.key === hostname) return counts
+    for (const { labels } of scored) counts.set(labels[constraint.key] ?? '', 0)
+    for (const node of handle.snapshot().nodes) {
+      const domain = node.labels[constraint.key]
+      if (domain !== undefined && counts.has(domain) && complete(node) && includes(constraint, pod, node.node))
+        bump(counts, domain, matching(node, pod, constraint))
     }
-  }
+    return counts
+  })
+  const weights = constraints.map(({ key }, i) => Math.log((key === hostname ? scored.length : (pods[i]?.size ?? 0)) + 2))
   return { constraints, ignored, pods, weights }
 }
 
@@ -149,10 +149,15 @@ function invert(scores: NodeScore[], ignored: ReadonlySet<string>): void {
     else one.score = most === 0 ? scoreMax : Math.floor((scoreMax * (most + least - one.score)) / most)
 }
 
-function constraintsOf({ pod, labels = {} }: PodInfo, action: 'DoNotSchedule' | 'ScheduleAnyway'): Constraint[] {
-  return (pod.spec?.topologySpreadConstraints ?? [])
-    .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action)
-    .map((one) => constraint(one, labels))
+/** The pod's own constraints with this action or, if it has none at all, the profile's defaults. */
+function constraintsOf(handle: Handle, pod: PodInfo, action: 'DoNotSchedule' | 'ScheduleAnyway'): Constraint[] {
+  const hasAction = ({ whenUnsatisfiable }: TopologySpreadConstraint) => whenUnsatisfiable === action
+  const own = pod.pod.spec?.topologySpreadConstraints ?? []
+  if (own.length > 0) return own.filter(hasAction).map((one) => constraint(one, pod.labels))
+  const { defaultingType, defaultConstraints = [] } = handle.args?.PodTopologySpread ?? {}
+  const defaults = (defaultingType === 'List' ? defaultConstraints : systemDefaults).filter(hasAction)
+  const query = defaults.length > 0 ? ownersQuery(handle, pod) : undefined
+  return query === undefined ? [] : defaults.map((one) => constraint(one, {}, query))
 }
 
 function constraint(
@@ -160,7 +165,7 @@ function constraint(
   labels: Readonly<Record<string, string>>,
   query = queryOf(given.labelSelector),
 ): Constraint {
-  const keys = (given.matchLabelKeys ?? []).filter((key) => labels[key] !== undefined)
+  const keys = (given.matchLabelKeys ?? []).filter((key) => Object.hasOwn(labels, key))
   return {
     key: given.topologyKey,
     maxSkew: given.maxSkew,
@@ -169,11 +174,6 @@ function constraint(
     honorAffinity: (given.nodeAffinityPolicy ?? 'Honor') === 'Honor',
     honorTaints: given.nodeTaintsPolicy === 'Honor',
   }
-}
-
-function defaultConstraints(handle: Handle, pod: PodInfo): Constraint[] {
-  const query = ownersQuery(handle, pod)
-  return query === undefined ? [] : systemDefaults.map((one) => constraint(one, {}, query))
 }
 
 /** What the Services of a pod and its controller select, together (plugins/helper/spread.go DefaultSelector); undefined: nothing does. */
@@ -211,13 +211,15 @@ function includes({ honorAffinity, honorTaints }: Constraint, { pod }: PodInfo, 
 }
 
 function hasKeys(labels: Readonly<Record<string, string>>, constraints: readonly Constraint[]): boolean {
-  return constraints.every(({ key }) => labels[key] !== undefined)
+  return constraints.every(({ key }) => Object.hasOwn(labels, key))
 }
 
-function matching({ pods }: NodeView, { namespace }: PodInfo, { query }: Constraint): number {
-  let count = 0
-  for (const other of pods.values()) if (!isTerminating(other) && podMatches(other, namespace, query)) count++
-  return count
+function matching({ equivalentPods }: NodeView, { namespace }: PodInfo, { query }: Constraint): number {
+  // As upstream, an empty selector counts no pods.
+  if (query.length === 0) return 0
+  let total = 0
+  for (const { pod, count } of equivalentPods.values()) if (!isTerminating(pod) && podMatches(pod, namespace, query)) total += count
+  return total
 }
 
 function bump(pods: Map<string, number>, domain: string, by: number): void {
@@ -225,7 +227,7 @@ function bump(pods: Map<string, number>, domain: string, by: number): void {
 }
 
 function shift(spreads: readonly Spread[] | undefined, pod: PodInfo, other: PodInfo, node: NodeView, by: number): void {
-  if (!spreads || other.namespace !== pod.namespace) return
+  if (!spreads || isTerminating(other) || other.namespace !== pod.namespace) return
   if (
     !hasKeys(
       node.labels,
@@ -242,11 +244,11 @@ function shift(spreads: readonly Spread[] | undefined, pod: PodInfo, other: PodI
 }
 
 /** A pod that the pod is spread among came, went, or became one or none of them. */
-function podMayHelp(pod: PodInfo, event: ClusterEvent): boolean {
+function podMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'AssignedPod') return false
   const other = event.pod ?? event.old
   if (!other || (other.metadata.namespace ?? '') !== pod.namespace) return false
-  return constraintsOf(pod, 'DoNotSchedule').some(({ query }) => {
+  return constraintsOf(handle, pod, 'DoNotSchedule').some(({ query }) => {
     const [was, is] = [
       event.old && matchesLabels(query, event.old.metadata.labels),
       event.pod && matchesLabels(query, event.pod.metadata.labels),
@@ -256,9 +258,9 @@ function podMayHelp(pod: PodInfo, event: ClusterEvent): boolean {
 }
 
 /** A node that takes part came or went, or takes part in another way. */
-function nodeMayHelp(pod: PodInfo, event: ClusterEvent): boolean {
+function nodeMayHelp(handle: Handle, pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'Node') return false
-  const constraints = constraintsOf(pod, 'DoNotSchedule')
+  const constraints = constraintsOf(handle, pod, 'DoNotSchedule')
   const [old, now] = [event.old?.metadata.labels ?? {}, event.node?.metadata.labels ?? {}]
   const [took, takes] = [event.old !== undefined && hasKeys(old, constraints), event.node !== undefined && hasKeys(now, constraints)]
   if (event.old && event.node)

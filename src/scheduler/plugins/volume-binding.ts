@@ -4,15 +4,18 @@
  * volume, or the node for which one is to be made, and holds the pod's binding back until all of its claims are bound.
  */
 
+import { matchesLabels } from '../../api/meta/labels.js'
 import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { boundByControllerAnnotation, classOfClaim, findVolume, selectedNodeAnnotation } from '../../api/volumes/matching.js'
 import { sleep } from '../../base/clock.js'
-import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
+import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { NodeView } from '../framework/node-info.js'
 import type { Handle, PluginFactory } from '../framework/plugin.js'
-import { failed, type Status, skip, success, unresolvable, unschedulable } from '../framework/status.js'
+import { claimNames, queryOf } from '../framework/pod-info.js'
+import { amountOf } from '../framework/resources.js'
+import { failed, type Status, skip, success, unresolvable } from '../framework/status.js'
 
 /** The pod's claims: with a volume, and without one until now. */
 interface Claims {
@@ -29,13 +32,13 @@ interface Choice {
 const claimsKey: StateKey<Claims> = { name: 'VolumeBinding/claims' }
 const choicesKey: StateKey<readonly Choice[]> = { name: 'VolumeBinding/choices' }
 
-/** Milliseconds that a pod waits for its volumes (bindTimeoutSeconds), and between looks at them. */
-const bindTimeoutMs = 600_000
+/** The interval at which the cached claims are checked during binding. */
 const pollMs = 50
 
-const conflict = unresolvable('node(s) had volume node affinity conflict')
+const conflict = unresolvable("node(s) didn't match PersistentVolume's node affinity")
 const lost = unresolvable('node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)')
-const nothingFits = unschedulable("node(s) didn't find available persistent volumes to bind")
+const noCapacity = unresolvable('node(s) did not have enough free storage')
+const nothingFits = unresolvable("node(s) didn't find available persistent volumes to bind")
 
 export const volumeBinding: PluginFactory = (handle) => {
   /** Volumes chosen for pods whose binding is under way. */
@@ -47,10 +50,12 @@ export const volumeBinding: PluginFactory = (handle) => {
       {
         type: 'PersistentVolumeClaim',
         actions: changes,
-        hint: ({ pod }, event) => event.type === 'PersistentVolumeClaim' && uses(pod, event.key),
+        hint: ({ claims }, event) => event.type === 'PersistentVolumeClaim' && claims.includes(event.key),
       },
       { type: 'PersistentVolume', actions: changes },
       { type: 'StorageClass', actions: changes },
+      { type: 'CSIStorageCapacity', actions: changes },
+      { type: 'CSIDriver', actions: ['Update', 'Delete'] },
       { type: 'Node', actions: ['Add', 'UpdateLabel'] },
     ],
     preFilter(state, { pod }) {
@@ -67,7 +72,9 @@ export const volumeBinding: PluginFactory = (handle) => {
         if (!volume) return lost
         if (!reaches(node, volume)) return conflict
       }
-      return choose(handle, waiting, node, taken) ? success : nothingFits
+      const choices = choose(handle, waiting, node, taken)
+      if (!choices) return nothingFits
+      return choices.every(({ claim, volume }) => volume || hasCapacity(handle, claim, node)) ? success : noCapacity
     },
     reserve(state, _pod, name) {
       const node = handle.snapshot().get(name)
@@ -78,10 +85,19 @@ export const volumeBinding: PluginFactory = (handle) => {
       return success
     },
     unreserve: (state) => release(taken, state.read(choicesKey)),
-    async preBind(state, _pod, node) {
+    async preBind(state, { name, namespace, uid }, node) {
       const choices = state.read(choicesKey) ?? []
+      if (choices.length === 0) return success
+      // Provisioning can take minutes. The nomination shows autoscalers, and a restarted scheduler, where the pod is going.
+      await handle.client.patch(
+        pods,
+        name,
+        'merge',
+        { metadata: { uid }, status: { nominatedNodeName: node } },
+        { namespace, subresource: 'status' },
+      )
       for (const choice of choices) await tell(handle, choice, node)
-      return choices.length === 0 ? success : untilBound(handle, choices)
+      return untilBound(handle, choices, node)
     },
     postBind: (state) => release(taken, state.read(choicesKey)),
   }
@@ -89,23 +105,6 @@ export const volumeBinding: PluginFactory = (handle) => {
 
 function release(taken: Set<string>, choices: readonly Choice[] = []): void {
   for (const { volume } of choices) if (volume) taken.delete(volume.metadata.name)
-}
-
-function uses({ metadata, spec }: Pod, key: string): boolean {
-  return claimNames({ metadata, spec }).some(({ name }) => `${metadata.namespace}/${name}` === key)
-}
-
-interface ClaimName {
-  readonly name: string
-  /** Made for an ephemeral volume of the pod. */
-  readonly isOwn: boolean
-}
-
-function claimNames({ metadata, spec }: Pick<Pod, 'metadata' | 'spec'>): ClaimName[] {
-  return (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }): ClaimName[] => {
-    if (persistentVolumeClaim) return [{ name: persistentVolumeClaim.claimName, isOwn: false }]
-    return ephemeral ? [{ name: `${metadata.name}-${name}`, isOwn: true }] : []
-  })
 }
 
 /** The claims, or why the pod cannot be tried. */
@@ -122,12 +121,14 @@ function claimsOf(handle: Handle, pod: Pod): Claims | Status {
         `persistentvolumeclaim ${text} bound to non-existent persistentvolume ${JSON.stringify(claim.spec?.volumeName ?? '')}`,
       )
     if (claim.metadata.deletionTimestamp) return unresolvable(`persistentvolumeclaim ${text} is being deleted`)
+    if (isOwn && !claim.metadata.ownerReferences?.some(({ uid, controller }) => controller && uid === pod.metadata.uid))
+      return unresolvable(`PVC ${keyOf(claim)} was not created for pod ${keyOf(pod)} (pod is not owner)`)
     if (claim.spec?.volumeName && claim.status?.phase === 'Bound') bound.push(claim)
     else if (!claim.spec?.volumeName && handle.storageClass(classOfClaim(claim))?.volumeBindingMode === 'WaitForFirstConsumer')
       waiting.push(claim)
     else return unresolvable('pod has unbound immediate PersistentVolumeClaims')
   }
-  return { bound, waiting }
+  return { bound, waiting: waiting.sort((a, b) => bytesOf(a) - bytesOf(b)) }
 }
 
 function reaches({ node }: NodeView, { spec }: PersistentVolume): boolean {
@@ -148,12 +149,29 @@ function choose(
   )
   const choices: Choice[] = []
   for (const claim of claims) {
-    const volume = findVolume({ claim, volumes: [...free.values()], isReachable: (one) => reaches(node, one) })
+    const isProvisioning = claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined
+    const volume = isProvisioning ? undefined : findVolume({ claim, volumes: [...free.values()], isReachable: (one) => reaches(node, one) })
     if (volume) free.delete(volume.metadata.name)
     else if (!canBeMade(handle, claim, node)) return undefined
     choices.push({ claim, ...(volume ? { volume } : {}) })
   }
   return choices
+}
+
+function bytesOf({ spec }: PersistentVolumeClaim): number {
+  return amountOf('storage', spec?.resources?.requests?.['storage'] ?? '0')
+}
+
+/** A CSI driver that publishes CSIStorageCapacity objects can provision only where one of them is large enough. */
+function hasCapacity(handle: Handle, claim: PersistentVolumeClaim, { labels }: NodeView): boolean {
+  const storageClass = classOfClaim(claim)
+  if (!handle.csiDriver(handle.storageClass(storageClass)?.provisioner ?? '')?.spec.storageCapacity) return true
+  return handle
+    .storageCapacities(storageClass)
+    .some(
+      ({ maximumVolumeSize, capacity, nodeTopology }) =>
+        amountOf('storage', maximumVolumeSize ?? capacity ?? '0') >= bytesOf(claim) && matchesLabels(queryOf(nodeTopology), labels),
+    )
 }
 
 function canBeMade(handle: Handle, claim: PersistentVolumeClaim, { name, node }: NodeView): boolean {
@@ -173,19 +191,25 @@ async function tell({ client }: Handle, { claim, volume }: Choice, node: string)
     const annotations = { ...claim.metadata.annotations, [selectedNodeAnnotation]: node }
     await client.update(persistentVolumeClaims, { ...claim, metadata: { ...claim.metadata, annotations } })
   } else if (volume.spec?.claimRef?.uid !== uid) {
-    const annotations = { ...volume.metadata.annotations, [boundByControllerAnnotation]: 'yes' }
+    const annotations = { ...volume.metadata.annotations, ...(volume.spec?.claimRef ? {} : { [boundByControllerAnnotation]: 'yes' }) }
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, namespace, uid, resourceVersion }
     await client.update(persistentVolumes, { ...volume, metadata: { ...volume.metadata, annotations }, spec: { ...volume.spec, claimRef } })
   }
 }
 
-async function untilBound(handle: Handle, choices: readonly Choice[]): Promise<Status> {
+async function untilBound(handle: Handle, choices: readonly Choice[], node: string): Promise<Status> {
   const { clock, signal } = handle
-  const deadline = clock.monotonic() + bindTimeoutMs
+  const deadline = clock.monotonic() + (handle.args?.VolumeBinding?.bindTimeoutSeconds ?? 600) * 1000
   for (;;) {
     const now = choices.map(({ claim }) => handle.persistentVolumeClaim(`${claim.metadata.namespace}/${claim.metadata.name}`))
-    if (now.some((claim) => !claim)) return failed('binding volumes: a PersistentVolumeClaim is gone')
+    if (now.some((claim) => !claim)) return failed('binding volumes: a PersistentVolumeClaim was deleted')
     if (now.every((claim) => claim?.status?.phase === 'Bound')) return success
+    // A provisioner asks for another node by removing the annotation.
+    const abandoned = choices.find(({ claim, volume }, i) => {
+      const { resourceVersion, annotations } = now[i]?.metadata ?? {}
+      return !volume && resourceVersion !== claim.metadata.resourceVersion && annotations?.[selectedNodeAnnotation] !== node
+    })
+    if (abandoned) return failed(`binding volumes: provisioning failed for PVC "${abandoned.claim.metadata.name}"`)
     if (clock.monotonic() > deadline) return failed('binding volumes: context deadline exceeded')
     await sleep(clock, pollMs, signal)
   }

@@ -1,0 +1,112 @@
+/** The volume plugins and NodeDeclaredFeatures in a running scheduler: the rejection, and the event that lifts it. */
+import t from 'tap'
+import { writeWithStatus } from '../support/controller-world.js'
+import { at, stage, zoneKey } from './plugin-stage.js'
+import { createSchedulerWorld, kubelets, node, pod } from './world.js'
+
+const using = (claimName, more = {}) => ({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }], ...more })
+
+function setUp(t) {
+  const world = createSchedulerWorld(t.name)
+  t.teardown(world.stop)
+  kubelets(world)
+  world.schedule()
+  world.addNode('a', { zone: 'east' })
+  const put = (collection, metadata, fields) => writeWithStatus(world.api, collection, { metadata, ...fields })
+  return {
+    ...world,
+    put,
+    boundClaim(name, accessMode, labels = {}) {
+      put('persistentvolumes', { name, labels }, { spec: { csi: { driver: 'disk', volumeHandle: name } } })
+      put(
+        'persistentvolumeclaims',
+        { name, namespace: 'default' },
+        { spec: { accessModes: [accessMode], volumeName: name }, status: { phase: 'Bound' } },
+      )
+    },
+    /** The pod's node, or the reason that it has none. */
+    async outcome(name, spec?) {
+      if (spec) world.addPod(name, spec)
+      await world.run(15_000)
+      return world.nodeOf(name) ?? world.pod(name).status.conditions?.[0].message
+    },
+  }
+}
+
+t.test('a ReadWriteOncePod claim has one user', async (t) => {
+  const { boundClaim, outcome, api, pod } = setUp(t)
+  boundClaim('data', 'ReadWriteOncePod')
+  t.equal(await outcome('first', using('data')), 'a')
+  t.match(await outcome('second', using('data')), /ReadWriteOncePod access mode already in-use/)
+  api.remove('pods', 'default/first')
+  t.equal(await outcome('second'), 'a')
+  t.equal(await outcome('urgent', using('data', { priority: 10 })), 'a')
+  t.equal(pod('second'), undefined, 'the user was preempted')
+})
+
+t.test('only readers share a disk', async (t) => {
+  const disk = (readOnly) => ({ volumes: [{ name: 'v', iscsi: { iqn: 'x', readOnly } }] })
+  const { filter } = stage('VolumeRestrictions', [node('a'), node('b')], [at('reader', 'a', disk(true))])
+  t.strictSame(filter(pod('p', disk(true))), { a: 'fits', b: 'fits' })
+  t.strictSame(filter(pod('p', disk(false))), { a: 'node(s) had no available disk', b: 'fits' })
+})
+
+t.test('a pod runs in a zone of its volume', async (t) => {
+  const { boundClaim, outcome, addNode } = setUp(t)
+  boundClaim('data', 'ReadWriteOnce', { 'failure-domain.beta.kubernetes.io/zone': 'north__west' })
+  t.match(await outcome('p', using('data')), /no available volume zone/)
+  addNode('b', { zone: 'west' })
+  t.equal(await outcome('p'), 'b')
+})
+
+t.test('a node attaches no more volumes than its CSINode allows', async (t) => {
+  const { boundClaim, outcome, put, api } = setUp(t)
+  put('csinodes.storage.k8s.io', { name: 'a' }, { spec: { drivers: [{ name: 'disk', allocatable: { count: 2 } }] } })
+  put(
+    'volumeattachments.storage.k8s.io',
+    { name: 'old' },
+    { spec: { attacher: 'disk', nodeName: 'a', source: { persistentVolumeName: 'old' } } },
+  )
+  for (const name of ['old', 'one', 'two']) boundClaim(name, 'ReadWriteOnce')
+  t.equal(await outcome('first', using('one')), 'a')
+  t.equal(await outcome('sharing', using('one')), 'a')
+  t.match(await outcome('second', using('two')), /exceed max volume count/)
+  api.remove('volumeattachments.storage.k8s.io', 'old')
+  t.equal(await outcome('second'), 'a')
+})
+
+t.test('provisioning follows CSIStorageCapacity, and is retried when the provisioner rejects the node', async (t) => {
+  const { outcome, put, api, pod, events } = setUp(t)
+  put('storageclasses.storage.k8s.io', { name: 'fast' }, { provisioner: 'disk', volumeBindingMode: 'WaitForFirstConsumer' })
+  put('csidrivers.storage.k8s.io', { name: 'disk' }, { spec: { storageCapacity: true } })
+  const metadata = { name: 'data', namespace: 'default' }
+  const resetClaim = () =>
+    put('persistentvolumeclaims', metadata, { spec: { storageClassName: 'fast', resources: { requests: { storage: '2Gi' } } } })
+  const offer = (capacity) =>
+    put('csistoragecapacities.storage.k8s.io', metadata, {
+      storageClassName: 'fast',
+      capacity,
+      nodeTopology: { matchLabels: { [zoneKey]: 'east' } },
+    })
+  resetClaim()
+  offer('1Gi')
+  t.match(await outcome('p', using('data')), /did not have enough free storage/)
+  offer('2Gi')
+  await outcome('p')
+  t.equal(api.get('persistentvolumeclaims', 'default/data').metadata.annotations['volume.kubernetes.io/selected-node'], 'a')
+  t.equal(pod('p').status.nominatedNodeName, 'a')
+  resetClaim()
+  await outcome('p')
+  t.match(events('FailedScheduling').join(), /provisioning failed for PVC "data"/)
+})
+
+t.test('a pod waits for a node that declares its features', async (t) => {
+  const { outcome, api } = setUp(t)
+  t.match(
+    await outcome('p', { containers: [{ name: 'c', restartPolicyRules: [{ action: 'RestartAllContainers' }] }] }),
+    /required features/,
+  )
+  const current = api.get('nodes', 'a')
+  api.putStatus('nodes', { ...current, status: { ...current.status, declaredFeatures: ['RestartAllContainersOnContainerExits'] } })
+  t.equal(await outcome('p'), 'a')
+})
