@@ -2,7 +2,7 @@
  * What the HTTPS door does with a request before anybody asks who it is from: pages of other origins may read the answer
  * (CORS), and browsers are told to come by HTTPS alone (apiserver/pkg/server/filters cors.go, hsts.go).
  */
-import { regexOf } from '../api/cel/functions/regex.js'
+import { regexOf } from '../api/regex.js'
 import type { Ids } from '../base/ids.js'
 import type { Incoming, Reply, Serve } from './listener.js'
 

@@ -33,6 +33,8 @@ export interface Incoming {
   bodyStream(): AsyncIterable<Uint8Array>
   /** The client's certificate; 'untrusted' when it showed one that the CA does not vouch for, or that has expired. */
   readonly certificate?: ClientCertificate | 'untrusted'
+  /** An unauthenticated client gets one request per HTTP/2 connection (gate UnauthenticatedHTTP2DOSMitigation). */
+  readonly isHttp2?: boolean
   /** Where it came from: 'ip:port'. */
   readonly remote: string
   /** The actor that sent it, when it came as a message. */
@@ -120,8 +122,10 @@ export interface ListenOptions {
   /** PEM of the CAs whose client certificates count. */
   readonly clientCa: string
   readonly frontProxy?: { readonly ca: string }
-  /** Requests at the same time on one connection; default 250. */
+  /** Requests at the same time on one connection; default 100. */
   readonly streamsMax?: number
+  /** A connection without requests is closed after this long; default 90 seconds. */
+  readonly idleTimeoutMs?: number
   /** Default TLS 1.2. */
   readonly tlsMinVersion?: 'TLSv1.2' | 'TLSv1.3'
   /** OpenSSL's names; default Node's choice. */

@@ -37,6 +37,7 @@ import type { ProtobufEncoder } from './protobuf-encoding.js'
 import type { Answer, ApiCall, Handler, ResourceTarget, User, Waits } from './request.js'
 import { isLongRunning, type RequestInfo, requestInfo, resolve } from './router.js'
 import { channelsReply } from './streaming/channels.js'
+import { warningHeaders } from './warnings.js'
 import { EncodedWatch, messagesOf, watchContentType } from './watch-encoding.js'
 
 /** Headers of one answer, before the door adds its own. */
@@ -108,6 +109,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       if (pending) await pending
       const authenticated = authenticate()
       const user = authenticated instanceof Promise ? await authenticated : authenticated
+      if (incoming.isHttp2 && user.name === 'system:anonymous') headers['connection'] = 'close'
       trail = options.audit?.begin({ incoming, info, auditId: headers['audit-id'] as string, user })
       if (trail) await trail.received()
       const parsed = info
@@ -216,7 +218,7 @@ async function handle(options: PipelineOptions, asked: Asked): Promise<Reply> {
     return finish(await carriedOut(options, asked, () => handler(call)), encoding, asked, call.warnings)
   } catch (error) {
     // Who is refused is warned as well.
-    if (call.warnings.length > 0) headers.warning = [...new Set(call.warnings)].map(warningHeader)
+    if (call.warnings.length > 0) headers.warning = warningHeaders(call.warnings)
     throw error
   }
 }
@@ -289,7 +291,7 @@ function jsonEncoding({ context: { clock }, protobuf }: PipelineOptions): Encodi
 
 function finish(answer: Answer, encoding: Encoding, { incoming, headers, trail }: Asked, warnings: readonly string[]): Reply {
   trail?.answered(answer)
-  if (warnings.length > 0) headers.warning = [...new Set(warnings)].map(warningHeader)
+  if (warnings.length > 0) headers.warning = warningHeaders(warnings)
   switch (answer.type) {
     case 'object':
       return wholeReply(encodeObject(answer, encoding), headers)
@@ -334,11 +336,6 @@ function withHeaders(reply: Reply, headers: Headers): Reply {
   return reply.type === 'cut' ? reply : { ...reply, headers: { ...headers, ...reply.headers } }
 }
 
-/** RFC 7234 warn-text, as apimachinery's net.NewWarningHeader quotes it. */
-function warningHeader(text: string): string {
-  return `299 - "${text.replace(/[\\"]/g, '\\$&').replace(/[^\x20-\x7e]/g, '')}"`
-}
-
 function errorReply(
   { context, protobuf }: PipelineOptions,
   error: unknown,
@@ -355,6 +352,7 @@ function errorReply(
   if (!known && incoming.signal.aborted) return { type: 'whole', status: 499, headers, body: '' }
   if (!known) logBug(context, incoming, error)
   const { status } = known ? error : internalError(messageOf(error))
+  if (incoming.isHttp2 && status.code === 401) headers['connection'] = 'close'
   const wait = status.details?.retryAfterSeconds
   if (wait) headers['retry-after'] = String(wait)
   if (error instanceof ForbiddenRequest) headers['x-content-type-options'] = 'nosniff'

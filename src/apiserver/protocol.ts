@@ -105,7 +105,7 @@ export interface ApiServerSettings {
   readonly nodePorts?: { readonly first: number; readonly last: number }
   /** The address in the endpoints of default/kubernetes; default the one it listens on. */
   readonly advertiseAddress?: string
-  /** Requests at the same time on one connection; default 250. */
+  /** Requests at the same time on one connection; default 100. */
   readonly streamsMax?: number
   readonly tlsMinVersion?: 'TLSv1.2' | 'TLSv1.3'
   /** OpenSSL's names. */

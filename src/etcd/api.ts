@@ -1,4 +1,4 @@
-/** etcd's v3 API over one replica, without anything that carries it. Next: grpc.ts, which does. */
+/** etcd's v3 API over one replica, without anything that carries it. Next: drivers/grpc.ts, which does. */
 import type { Context } from '../kernel/context.js'
 import type { EtcdListener } from '../store/config.js'
 import type { StoreService } from '../store/service.js'

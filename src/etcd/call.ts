@@ -1,5 +1,5 @@
 /**
- * What a method of the API is to whoever carries it: a function of the request and of who calls. grpc.ts carries it on threads,
+ * What a method of the API is to whoever carries it: a function of the request and of who calls. drivers/grpc.ts carries it on threads,
  * nothing at all in a test or a simulation.
  */
 import type { Sent } from './codec.js'

@@ -1,12 +1,12 @@
-/** The listener as Kubernetes' own clients use it: many requests on one connection, asked by Node's client and by hand for what that would not say. */
+/** The listener over HTTP/2, and the limits of both HTTP versions. */
+import { once } from 'node:events'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants, type OutgoingHttpHeaders } from 'node:http2'
 import { connect as connectTls } from 'node:tls'
 import { type Test, test } from 'tap'
 import { httpListener } from '../../src/apiserver/drivers/http.js'
 import type { Incoming, Listening, ListenOptions, Reply } from '../../src/apiserver/listener.js'
+import { warningHeaders } from '../../src/apiserver/warnings.js'
 import { Feed, later, over } from '../../src/base/feed.js'
-import { FrameReader, flag, frameHeaderBytes, frameType, uint32, writeFrameHeader } from '../../src/base/http2/frames.js'
-import { encodeFields } from '../../src/base/http2/hpack.js'
 import { createPki } from '../../src/cluster/drivers/pki.js'
 
 const pki = createPki({ clusterName: 'x', dnsNames: [], ipAddresses: ['127.0.0.1'] })
@@ -198,62 +198,57 @@ test('a server that closes ends streams and finishes what is whole', async (t) =
   await closed
 })
 
-/** What is answered to frames, by stream: types of frames with the code of a reset. */
-async function say(port: number, frames: readonly Buffer[], enough: (said: readonly string[]) => boolean): Promise<string[]> {
-  const socket = connectTls({ port, host: '127.0.0.1', ca: pki.caCertificate, ALPNProtocols: ['h2'] })
-  socket.write(
-    Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), frame(frameType.settings, 0, 0, new Uint8Array(0)), ...frames]),
-  )
-  const said: string[] = []
-  const reader = new FrameReader((type, _flags, stream, payload) => {
-    if (type === frameType.resetStream) said.push(`${stream} reset ${uint32(payload, 0)}`)
-    else if (type === frameType.goAway) said.push(`goaway ${uint32(payload, 4)}`)
-    else if (type === frameType.headers) said.push(`${stream} answered`)
-  })
-  for await (const piece of socket) {
-    reader.push(piece as Buffer)
-    if (enough(said)) break
-  }
-  socket.destroy()
-  return said
-}
-
-function frame(type: number, flags: number, stream: number, payload: Uint8Array): Buffer {
-  const bytes = Buffer.alloc(frameHeaderBytes + payload.length)
-  bytes.set(payload, writeFrameHeader(bytes, 0, { length: payload.length, type, flags, stream }))
-  return bytes
-}
-
-const request = (stream: number, fields: Readonly<Record<string, string>>): Buffer => {
-  const all = Object.entries(fields).map(([name, value]) => ({ name, value }))
-  return frame(frameType.headers, flag.endHeaders | flag.endStream, stream, encodeFields(all))
-}
-
-test('what is no request is refused, and more at a time than are allowed', async (t) => {
-  const never = new Promise<Reply>(() => {})
-  const { listening } = await listen(t, async ({ url }) => (url === '/slow' ? never : whole('')), { streamsMax: 2 })
-  const good = { ':method': 'GET', ':path': '/' }
-  const bad = [
-    { ':method': 'GET' },
-    { ...good, Upper: 'x' },
-    { ...good, connection: 'close' },
-    { ...good, a: 'b\r\nc: d' },
-    { a: 'b', ...good },
-  ]
-  const asked = [...bad, good].map((fields, i) => request(2 * i + 1, fields as Record<string, string>))
-  const last = 2 * bad.length + 1
-  t.strictSame(await say(listening.port, asked, (said) => said.includes(`${last} answered`)), [
-    ...bad.map((_, i) => `${2 * i + 1} reset ${constants.NGHTTP2_PROTOCOL_ERROR}`),
-    `${last} answered`,
-  ])
-  const slow = [1, 3, 5].map((stream) => request(stream, { ...good, ':path': '/slow' }))
-  t.strictSame(await say(listening.port, slow, (said) => said.length > 0), [`5 reset ${constants.NGHTTP2_REFUSED_STREAM}`])
+test("settings are upstream's, and headers may span several frames", async (t) => {
+  const { session } = await listen(t, async ({ headers }) => whole('', { echo: headers['large'], 'transfer-encoding': 'chunked' }))
+  const large = '~'.repeat(50_000)
+  const many = Array.from({ length: 200 }, String)
+  t.equal((await ask(session, { ':path': '/', large, many })).head['echo'], large)
+  t.match(session.remoteSettings, { maxConcurrentStreams: 100, initialWindowSize: 262_144, maxHeaderListSize: 1_048_576 })
 })
 
-test('who asks and gives up again and again is sent away', async (t) => {
-  const { listening } = await listen(t, () => new Promise(() => {}), { streamsMax: 2 })
-  const frames: Buffer[] = []
-  for (let stream = 1; stream < 40; stream += 2)
-    frames.push(request(stream, { ':method': 'GET', ':path': '/' }), frame(frameType.resetStream, 0, stream, new Uint8Array(4)))
-  t.strictSame(await say(listening.port, frames, (said) => said.length > 0), [`goaway ${constants.NGHTTP2_ENHANCE_YOUR_CALM}`])
+test('a large unread response does not block other requests on the connection', async (t) => {
+  const { session } = await listen(t, async ({ url }) => whole(url === '/large' ? Buffer.alloc(30_000_000) : 'small'))
+  await once(session.request({ ':path': '/large' }), 'response')
+  t.equal(String((await ask(session, { ':path': '/' })).body), 'small')
+})
+
+test('an idle connection is closed, but not while a request is open', async (t) => {
+  const slow = () => new Promise<Reply>((resolve) => setTimeout(resolve, 1_200, whole('done')))
+  const { session } = await listen(t, slow, { idleTimeoutMs: 1_000 })
+  const goaway = once(session, 'goaway')
+  t.equal(String((await ask(session, { ':path': '/' })).body), 'done')
+  t.equal((await goaway)[0], constants.NGHTTP2_NO_ERROR)
+})
+
+test('HTTP/1.1: a request that arrives while the server is busy is not lost to the idle timeout', async (t) => {
+  const { listening } = await listen(t, async () => whole('ok'), { idleTimeoutMs: 100 })
+  const socket = connectTls({ port: listening.port, host: '127.0.0.1', ca: pki.caCertificate })
+  const request = `GET / HTTP/1.1\r\nhost: x\r\nlarge: ${'x'.repeat(20_000)}\r\n\r\n`
+  socket.write(request)
+  t.match(String(await once(socket, 'data')), /200 OK/)
+  await new Promise(setImmediate)
+  socket.write(request)
+  // Blocks the event loop past the timeout, to which Node adds a second.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_200)
+  t.match(String(await socket.toArray()), /200 OK/)
+})
+
+test('a client that resets requests faster than they finish is disconnected', async (t) => {
+  const { session } = await listen(t, () => new Promise(() => {}), { streamsMax: 2 })
+  await once(session, 'remoteSettings')
+  let sent = 0
+  for (; sent < 100 && !session.destroyed && !session.closed; sent++) {
+    const stream = session.request({ ':path': '/' }).on('error', () => {})
+    await new Promise((resolve) => session.ping(resolve))
+    stream.close(constants.NGHTTP2_CANCEL)
+  }
+  t.ok(sent > 8 && sent < 100, `after ${sent} requests`)
+})
+
+test('warnings are deduplicated, and truncated beyond 4,096 characters', async (t) => {
+  const lengths = (warnings: string[]) => warningHeaders(warnings).map((header) => header.length - '299 - ""'.length)
+  t.strictSame(warningHeaders(['a "b"', '', 'a "b"']), ['299 - "a \\"b\\""'])
+  t.strictSame(lengths(['x'.repeat(4_096)]), [4_096])
+  t.strictSame(lengths(['x'.repeat(4_096), 'y']), [256, 1])
+  t.strictSame(lengths(Array.from({ length: 500 }, (_, i) => String(i).padEnd(1_000))), Array(16).fill(256))
 })

@@ -101,19 +101,20 @@ export const outside = '(/drivers/|^src/(kernel/thread|jobs|cli)/)'
 
 /** Every package we depend on, and the modules that know it. A new dependency starts here. */
 export const packages: Readonly<Record<string, string>> = {
-  '@grpc/grpc-js': '^src/etcd/drivers/client[.]ts$',
+  '@noble/ciphers': '^src/apiserver/encryption/secretbox[.]ts$',
+  '@grpc/grpc-js': '^src/etcd/drivers/(client|server|grpc)[.]ts$',
   'dns-packet': '^src/node/dns/drivers/wire[.]ts$',
   comlink: '^src/kernel/thread/control[.]ts$',
   piscina: '^src/kernel/thread/pool[.]ts$',
   msgpackr: '^src/kernel/codec[.]ts$',
   nanoid: '^src/base/ids[.]ts$',
   ws: '^src/apiserver/drivers/[^/]+[.]ts$',
-  re2js: '^src/api/cel/functions/regex[.]ts$',
+  re2js: '^src/api/regex[.]ts$',
   yaml: '^src/api/codec/yaml[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',
   commander: '^src/cli/(main|program/[^/]+)[.]ts$',
   '@noble/hashes': '^src/api/discovery/storage-version-hash[.]ts$',
-  protobufjs: '^src/api/(codec/protobuf|openapi/gnostic)[^/]*[.]ts$',
+  protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec)[.]ts$',
   'tar-stream': '^src/images/drivers/tar[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
   'http-proxy-agent': '^src/images/drivers/http[.]ts$',

@@ -100,7 +100,7 @@ t.test('numbers beyond what is exact become the nearest that is, and what is no 
   t.equal(range([0x18, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01]).limit, -1)
   t.throws(() => range([0x0a, 5, 1]), RangeError)
   t.throws(() => range([0x18, 0xff]), RangeError)
-  t.throws(() => range([0x18, ...Array.from({ length: 12 }, () => 0xff)]), RangeError)
+  t.throws(() => range([0x18, ...Array.from({ length: 12 }, () => 0xff)]), /varint/)
   t.same(range([0xfa, 0x07, 2, 1, 1, 0x18, 7]).limit, 7, 'an unknown field is passed over')
 })
 

@@ -1,34 +1,14 @@
-/** gRPC over our own HTTP/2, asked by Node's client, which knows nothing of ours; and by hand for what no client would say. */
+/** The gRPC server, called with a plain HTTP/2 client. */
 import { once } from 'node:events'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect as connectHttp2, type IncomingHttpHeaders } from 'node:http2'
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { ServerCredentials } from '@grpc/grpc-js'
 import { type Test, test } from 'tap'
-import { uint32 } from '../../src/base/http2/frames.js'
-import { FieldDecoder } from '../../src/base/http2/hpack.js'
 import type { EtcdApi, EtcdCall, Responses } from '../../src/etcd/call.js'
 import { decode, encode } from '../../src/etcd/codec.js'
+import { createGrpcServer } from '../../src/etcd/drivers/grpc.js'
 import { etcdError } from '../../src/etcd/errors.js'
 import type { RangeRequest, WatchRequest, WatchResponse } from '../../src/etcd/generated/messages.js'
-import { createGrpc } from '../../src/etcd/grpc.js'
-import { carry } from '../../src/kernel/drivers/http2-socket.js'
-
-const fromHex = (text: string): Uint8Array => Buffer.from(text.replaceAll(' ', ''), 'hex')
-
-test('header blocks, as RFC 7541 has them in its appendix C.4', async (t) => {
-  const decoder = new FieldDecoder()
-  const read = (hex: string): string[] => decoder.decode(fromHex(hex)).map(({ name, value }) => `${name} ${value}`)
-  const first = [':method GET', ':scheme http', ':path /', ':authority www.example.com']
-  t.same(read('8286 8441 8cf1 e3c2 e5f2 3a6b a0ab 90f4 ff'), first)
-  t.same(read('8286 84be 5886 a8eb 1064 9cbf'), [...first, 'cache-control no-cache'])
-  t.same(read('8287 85bf 4088 25a8 49e9 5ba9 7d7f 8925 a849 e95b b8e8 b4bf'), [
-    ...[':method GET', ':scheme https', ':path /index.html', ':authority www.example.com', 'custom-key custom-value'],
-  ])
-  t.throws(() => new FieldDecoder().decode(fromHex('be')), /there is no field 62/)
-  t.throws(() => new FieldDecoder().decode(fromHex('0085 f2b2')), /goes over the end/)
-  t.throws(() => new FieldDecoder().decode(fromHex('3fe1 ff03')), /not agreed on/)
-  const large = Buffer.concat([fromHex('4001 61 7f e10e'), Buffer.alloc(2_000, 'x'), Buffer.alloc(100, 0xbe)])
-  t.throws(() => new FieldDecoder().decode(large), /too large/, 'a hundred bytes that stand for two hundred thousand')
-})
 
 interface Played {
   readonly session: ClientHttp2Session
@@ -59,11 +39,11 @@ async function played(t: Test): Promise<Played> {
         }
     },
   } as unknown as EtcdApi
-  const grpc = createGrpc(api)
+  const grpc = createGrpcServer(api).createConnectionInjector(ServerCredentials.createInsecure())
   const sockets = new Set<Socket>()
   const server = createServer((socket) => {
     sockets.add(socket)
-    carry(socket, grpc({ commonName: undefined }))
+    grpc.injectConnection(socket)
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -114,7 +94,7 @@ test('messages of any size, many at a time', async (t) => {
     sizes.map(async (size, i) => {
       const { body, status } = await ask(session, framed(encode('RangeRequest', { key: new Uint8Array(size).fill(i) })))
       t.equal(status, '0')
-      t.equal(uint32(body, 1), body.length - 5)
+      t.equal(body.readUInt32BE(1), body.length - 5)
       const { kvs, count } = decode('RangeResponse', body.subarray(5))
       t.ok(count === size && kvs[0]?.value.length === size && kvs[0].value.every((byte) => byte === i), `${size} bytes are the same`)
     }),
@@ -138,22 +118,16 @@ test('a message in pieces, and what is no message', async (t) => {
   t.equal((await answerOf(stream)).status, '0')
 
   const refusals: readonly [Buffer, string, RegExp][] = [
-    [framed(Uint8Array.of(10, 200)), '13', /^grpc: error unmarshalling request: unexpected EOF$/],
-    [framed(Uint8Array.of(8, 1)), '13', /^grpc: error unmarshalling request: proto: wrong wireType = 0 for field Key$/],
-    [framed(Uint8Array.of(0x1a, 0)), '13', /^grpc: error unmarshalling request: proto: wrong wireType = 2 for field Limit$/],
-    [framed(Uint8Array.of(0x0b)), '13', /^grpc: error unmarshalling request: proto: wrong wireType = 3 for field Key$/],
-    [Buffer.of(1, 0, 0, 0, 0), '13', /^grpc: compressed flag set with identity or empty encoding$/],
-    [Buffer.of(0, 0x7f, 0, 0, 0), '8', /^grpc: received message larger than max/],
-    [Buffer.of(0, 0, 0), '2', /^EOF$/],
-    [framed(encode('RangeRequest', { limit: 1 })), '3', /^etcdserver: 100 %25 gr%C3%B6%C3%9Fer than "me"$/],
+    [framed(Uint8Array.of(10, 200)), '13', /^grpc: error unmarshalling request: /],
+    [Buffer.of(0, 0x7f, 0, 0, 0), '8', /message larger than max/],
+    [framed(encode('RangeRequest', { limit: 1 })), '3', /^etcdserver: 100 % größer than "me"$/],
   ]
   for (const [body, code, text] of refusals) {
     const answer = await ask(session, body, undefined, { token: 'me' })
     t.equal(answer.status, code)
-    t.match(answer.text, text)
+    t.match(decodeURIComponent(String(answer.text)), text)
   }
-  t.same((await ask(session, framed(new Uint8Array()), '/etcdserverpb.KV/Rang')).text, 'unknown method Rang for service etcdserverpb.KV')
-  t.same((await ask(session, framed(new Uint8Array()), '/v4/Range')).text, 'unknown service v4')
+  t.equal((await ask(session, framed(new Uint8Array()), '/etcdserverpb.KV/Rang')).status, '12')
 })
 
 test('streams: answers wait for who reads slowly, and end with who is gone', async (t) => {
@@ -176,32 +150,7 @@ test('streams: answers wait for who reads slowly, and end with who is gone', asy
   const left = begin(session, '/etcdserverpb.Watch/Watch')
   await once(left, 'response')
   const gone = new Promise((resolve) => watches[1]?.signal.addEventListener('abort', resolve))
-  left.close()
+  left.destroy()
   await gone
   t.ok(watches[1]?.signal.aborted)
-})
-
-test('who speaks no HTTP/2, or breaks its rules, is told and left', async (t) => {
-  const { port } = await played(t)
-  const hello = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
-  const cases: readonly [string, Buffer, number][] = [
-    ['HTTP/1.1', Buffer.from('GET / HTTP/1.1\r\nhost: here\r\n\r\n'), 1],
-    ['a frame that is too large', Buffer.concat([hello, fromHex('ffffff 00 00 00000001')]), 6],
-    ['data on a stream that there is not', Buffer.concat([hello, fromHex('000001 00 00 00000001 00')]), 1],
-    ['a field that there is not', Buffer.concat([hello, fromHex('000001 01 04 00000001 ff')]), 9],
-    [
-      'a header block that is interrupted',
-      Buffer.concat([hello, fromHex('000001 01 00 00000001 82'), fromHex('000000 04 00 00000000')]),
-      1,
-    ],
-  ]
-  for (const [name, bytes, code] of cases) {
-    const socket = connect(port, '127.0.0.1')
-    socket.write(bytes)
-    const pieces: Buffer[] = []
-    for await (const piece of socket) pieces.push(piece as Buffer)
-    const said = Buffer.concat(pieces)
-    t.equal(said[said.length - 17 + 3], 7, `${name}: it says goodbye`)
-    t.equal(said.readUInt32BE(said.length - 4), code)
-  }
 })

@@ -2,6 +2,8 @@
  * Makes a checked expression into functions that call each other, and runs them. What they spend is counted as upstream's
  * interpreter counts it: a variable and each field or element on the way from it cost 1, constants nothing.
  */
+
+import { regexOf } from '../regex.js'
 import { type Call, type Expression, type Fold, operators } from './ast.js'
 import { Attribute, type Frame, type Key, type Run, type Step } from './attribute.js'
 import type { Checked } from './checker.js'
@@ -11,7 +13,6 @@ import { GrowingList, tooCostly } from './functions/arithmetic.js'
 import { conversionNames } from './functions/conversions.js'
 import { isOfType, type Overload } from './functions/declare.js'
 import { contains, GrowingMap } from './functions/lists.js'
-import { regexOf } from './functions/regex.js'
 import { accumulatorName } from './macros.js'
 import { printedKey } from './printed-key.js'
 import { costOfCall, listBase, mapBase, pricedByResult, structBase } from './run-costs.js'

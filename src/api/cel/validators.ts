@@ -2,10 +2,11 @@
  * What is looked at once types are right: literals that their function will not take, lists and maps whose elements differ,
  * and texts to be formatted (cel-go's cel/validator.go and ext/formatting.go).
  */
+
+import { regexOf } from '../regex.js'
 import { allIn, type Call, type Expression } from './ast.js'
 import type { Checked } from './checker.js'
 import { clausesOf, refusals } from './functions/format-text.js'
-import { regexOf } from './functions/regex.js'
 import { parseDuration, parseTimestamp } from './functions/time.js'
 import type { Issue } from './source.js'
 import { dynType, formatType, type Type, unwrapped } from './types.js'

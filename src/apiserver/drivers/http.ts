@@ -2,22 +2,23 @@
  * The Listener: one TLS port for HTTP/2 and HTTP/1.1 (node:https), client certificates asked for and not required, upgrades handed to upgrade.ts.
  * What is here is bytes: nothing of it knows what a request means.
  */
+
 import { setMaxListeners } from 'node:events'
 import { createServer, type Server } from 'node:https'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { Http2Connection } from '../../base/http2/connection.js'
 import type { Listener, Listening, ListenOptions } from '../listener.js'
-import { type Answer, serveHttp2 } from './http2.js'
-import { type Certificates, certificateOf, incomingOf } from './incoming.js'
+import { httpLimits } from './http-limits.js'
+import { type Answer, createHttp2Server, type Http2Server } from './http2.js'
+import { type Certificates, incomingOf } from './incoming.js'
 import { outletOf } from './outlet.js'
+import { ownTurn } from './own-turn.js'
 import { discard, sendReply } from './reply.js'
 import { tlsOptions } from './tls.js'
 import { createUpgrader } from './upgrade.js'
 import { vouchersOf } from './vouchers.js'
 
-const keepAliveTimeoutMs = 120_000
 /** How often connections are looked at while the server closes. */
 const sweepMs = 20
 
@@ -28,6 +29,7 @@ export const httpListener: Listener = {
     setMaxListeners(0, closing.signal)
     const certificates: Certificates = { known: new WeakMap(), vouchers: vouchersOf(options) }
     const answer: Answer = async (incoming, outlet) => {
+      await ownTurn()
       const reply = await options.serve(incoming)
       if (outlet.isGone) return discard(reply)
       try {
@@ -43,20 +45,24 @@ export const httpListener: Listener = {
       ...tlsOptions(options),
       requestCert: true,
       rejectUnauthorized: false,
-      keepAliveTimeout: keepAliveTimeoutMs,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: httpLimits.tcpKeepAliveMs,
+      maxHeaderSize: httpLimits.headerBytesMax,
+      handshakeTimeout: httpLimits.readHeaderTimeoutMs,
+      headersTimeout: httpLimits.readHeaderTimeoutMs,
+      keepAliveTimeout: options.idleTimeoutMs ?? httpLimits.idleTimeoutMs,
       ALPNProtocols: ['h2', 'http/1.1'],
     })
-    const connections = new Set<Http2Connection>()
+    server.maxHeadersCount = httpLimits.headerFieldsMax
+    server.on('timeout', closeIfStillIdle)
+    // Not node:http2's allowHTTP1, which takes no HTTP/1.1 limits on Node 20.
+    const http2 = createHttp2Server(options, certificates.vouchers, answer)
     const [http1] = server.listeners('secureConnection')
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
-      if (socket.alpnProtocol !== 'h2') {
-        socket.setNoDelay(true)
-        return http1?.call(server, socket)
-      }
-      const connection = serveHttp2(socket, certificateOf(socket, certificates.vouchers), options, answer)
-      connections.add(connection)
-      socket.once('close', () => connections.delete(connection))
+      if (socket.alpnProtocol === 'h2') http2.accept(socket)
+      else http1?.call(server, socket)
     })
     const upgrader = createUpgrader(options.serve, closing.signal, (request) => incomingOf(request, undefined, certificates))
     server.on('request', (request, response) => {
@@ -66,8 +72,14 @@ export const httpListener: Listener = {
     server.on('upgrade', (request, socket, head) => void upgrader.upgrade(request, socket, head))
     server.on('tlsClientError', () => {})
     const port = await bind(server, options)
-    return { host: options.host, port, close: closer(server, connections, closing) }
+    return { host: options.host, port, close: closer(server, http2, closing) }
   },
+}
+
+/** Timers run before I/O, so after a busy turn Node would close a connection whose next request has already arrived. */
+function closeIfStillIdle(socket: Socket): void {
+  const { bytesRead } = socket
+  setImmediate(() => socket.bytesRead === bytesRead && socket.destroy())
 }
 
 async function bind(server: Server, { host, port }: ListenOptions): Promise<number> {
@@ -79,7 +91,7 @@ async function bind(server: Server, { host, port }: ListenOptions): Promise<numb
   return typeof address === 'object' && address ? address.port : port
 }
 
-function closer(server: Server, connections: ReadonlySet<Http2Connection>, closing: AbortController): Listening['close'] {
+function closer(server: Server, http2: Http2Server, closing: AbortController): Listening['close'] {
   const sockets = new Set<Socket>()
   server.on('connection', (socket: Socket) => {
     sockets.add(socket)
@@ -98,7 +110,7 @@ function closer(server: Server, connections: ReadonlySet<Http2Connection>, closi
         clearInterval(sweep)
         resolve()
       })
-      for (const connection of connections) connection.dismiss()
+      http2.drain()
     })
   }
 }

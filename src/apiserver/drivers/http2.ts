@@ -1,50 +1,82 @@
-/** The connections of a listener that speak HTTP/2. */
+/** Serves the TLS connections that negotiated HTTP/2, with node:http2. */
+import { constants, createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
-import type { Http2Connection, Receiver } from '../../base/http2/connection.js'
-import { Http2Error } from '../../base/http2/frames.js'
-import { requestHead } from '../../base/http2/request.js'
-import { carry } from '../../kernel/drivers/http2-socket.js'
 import type { Incoming, ListenOptions } from '../listener.js'
-import { Exchange, type Peer } from './exchange.js'
+import { httpLimits } from './http-limits.js'
+import { Http2Request, type Peer } from './http2-request.js'
+import { certificateOf } from './incoming.js'
 import type { Outlet } from './outlet.js'
+import type { Vouchers } from './vouchers.js'
 
 export type Answer = (incoming: Incoming, outlet: Outlet) => Promise<void>
 
-/** As kube-apiserver has it (--http2-max-streams-per-connection). */
-const defaultStreamsMax = 250
-/** Who gives requests up and asks more meanwhile is cut off when so many times the allowed ones are still worked on (CVE-2023-44487). */
-const patience = 4
-const nobody: Receiver = { data() {}, end() {}, gone() {} }
+export interface Http2Server {
+  accept(socket: TLSSocket): void
+  /** Sends GOAWAY on every connection. Requests in progress may finish. */
+  drain(): void
+}
 
-export function serveHttp2(
-  socket: TLSSocket,
-  certificate: Peer['certificate'],
-  { streamsMax = defaultStreamsMax, dismisses }: Pick<ListenOptions, 'streamsMax' | 'dismisses'>,
-  answer: Answer,
-): Http2Connection {
-  const peer: Peer = {
-    certificate,
+/** A connection is closed when its handlers, reset requests included, exceed the stream limit by this factor (CVE-2023-44487). */
+const handlersPerStreamMax = 4
+const windowBytesMax = 2 ** 31 - 1
+
+export function createHttp2Server(options: ListenOptions, vouchers: Vouchers | undefined, answer: Answer): Http2Server {
+  const { streamsMax = httpLimits.streamsMaxDefault, idleTimeoutMs = httpLimits.idleTimeoutMs } = options
+  const server = createServer({
+    settings: {
+      maxConcurrentStreams: streamsMax,
+      initialWindowSize: httpLimits.streamWindowBytes,
+      maxFrameSize: httpLimits.streamWindowBytes,
+      maxHeaderListSize: httpLimits.headerBytesMax,
+    },
+    maxHeaderListPairs: httpLimits.headerFieldsMax,
+    maxSendHeaderBlockLength: httpLimits.headerBytesMax,
+    // In MB. Unsent responses count, so with Node's default of 10 one large list makes the connection refuse other requests.
+    maxSessionMemory: 4096,
+  })
+  const sessions = new Set<ServerHttp2Session>()
+  server.on('session', (session) => {
+    sessions.add(session)
+    session.once('close', () => sessions.delete(session))
+    session.setLocalWindowSize(Math.min(windowBytesMax, streamsMax * httpLimits.streamWindowBytes))
+    closeWhenIdle(session, idleTimeoutMs)
+    const peer = peerOf(session.socket as TLSSocket, vouchers)
+    let handlers = 0
+    session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _flags: number, rawHeaders: string[] = []) => {
+      const request = new Http2Request(stream, headers, rawHeaders, peer)
+      if (handlers > handlersPerStreamMax * streamsMax)
+        return session.destroy(new Error('too many reset requests'), constants.NGHTTP2_ENHANCE_YOUR_CALM)
+      if (options.dismisses?.()) session.close()
+      handlers++
+      void answer(request, request).finally(() => handlers--)
+    })
+  })
+  return {
+    accept: (socket) => void server.emit('connection', socket),
+    drain() {
+      for (const session of sessions) session.close()
+    },
+  }
+}
+
+function peerOf(socket: TLSSocket, vouchers: Vouchers | undefined): Peer {
+  return {
+    certificate: certificateOf(socket, vouchers),
     remote: `${socket.remoteAddress}:${socket.remotePort}`,
     local: `${socket.localAddress}:${socket.localPort}`,
   }
-  let underWay = 0
-  const connection: Http2Connection = carry(
-    socket,
-    (stream, fields) => {
-      const head = requestHead(fields)
-      if (!head) {
-        stream.reset('protocolError')
-        return nobody
-      }
-      if (underWay > patience * streamsMax) throw new Http2Error('enhanceYourCalm', 'requests are given up faster than they can be')
-      // Answers under way are finished; the next request comes on another connection, and so perhaps to another server.
-      if (dismisses?.()) connection.dismiss()
-      const exchange = new Exchange(stream, head, peer)
-      underWay++
-      void answer(exchange, exchange).finally(() => underWay--)
-      return exchange
-    },
-    { streamsMax },
-  )
-  return connection
+}
+
+/** Idle means no open stream. Node's session timeout would also fire during a quiet watch. */
+function closeWhenIdle(session: ServerHttp2Session, timeoutMs: number): void {
+  let open = 0
+  const timer = setTimeout(() => open === 0 && session.destroy(), timeoutMs).unref()
+  const closed = (): void => {
+    if (--open === 0 && !session.destroyed) timer.refresh()
+  }
+  session.on('stream', (stream) => {
+    open++
+    stream.on('close', closed)
+  })
+  session.once('close', () => clearTimeout(timer))
 }

@@ -1,10 +1,13 @@
 /** A node:http request as an Incoming. What costs something is made when it is first asked for. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import type { ClientCertificate, Incoming } from '../listener.js'
+import { ownTurn } from './own-turn.js'
 import type { Vouchers } from './vouchers.js'
 
 /** What the client of a connection showed, by its socket. */
@@ -98,33 +101,11 @@ class HttpIncoming implements Incoming {
   }
 
   values(name: string): readonly string[] {
-    const { rawHeaders } = this.#request
-    const found: string[] = []
-    for (let i = 0; i + 1 < rawHeaders.length; i += 2) if (rawHeaders[i]?.toLowerCase() === name) found.push(rawHeaders[i + 1] as string)
-    return found
+    return headerValues(this.#request.rawHeaders, name)
   }
 
   body(): Promise<Uint8Array> {
-    const request = this.#request
-    const declared = Number(this.headers['content-length'] ?? 0)
-    if (declared > limits.requestBodyBytesMax) return Promise.reject(bodyTooLarge())
-    return new Promise((resolve, reject) => {
-      const chunks: Buffer[] = []
-      let size = 0
-      request.on('data', (chunk: Buffer) => {
-        size += chunk.length
-        if (size > limits.requestBodyBytesMax) {
-          request.removeAllListeners('data')
-          request.resume()
-          reject(bodyTooLarge())
-        } else chunks.push(chunk)
-      })
-      request.on('end', () => resolve(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)))
-      request.on('error', reject)
-      request.on('close', () => {
-        if (!request.readableEnded) reject(new CodedError('ClientGone', 'Cannot read the request body: the client is gone'))
-      })
-    })
+    return readBody(this.#request, this.headers)
   }
 
   async *bodyStream(): AsyncGenerator<Uint8Array> {
@@ -138,6 +119,40 @@ function aborted(): AbortController {
   return controller
 }
 
-export function bodyTooLarge(): ApiError {
+export function headerValues(rawHeaders: readonly string[], name: string): string[] {
+  const found: string[] = []
+  for (let i = 0; i + 1 < rawHeaders.length; i += 2) if (rawHeaders[i]?.toLowerCase() === name) found.push(rawHeaders[i + 1] as string)
+  return found
+}
+
+/** Reads a whole request body. Rejects with 413 when it is over the limit. */
+export function readBody(request: Readable, headers: Incoming['headers']): Promise<Uint8Array> {
+  if (request.destroyed) return Promise.reject(clientGone())
+  const declared = Number(headers['content-length'] ?? 0)
+  if (declared > limits.requestBodyBytesMax) return Promise.reject(bodyTooLarge())
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = []
+    let size = 0
+    request.on('data', (chunk: Buffer) => {
+      size += chunk.length
+      if (size > limits.requestBodyBytesMax) {
+        request.removeAllListeners('data')
+        request.resume()
+        reject(bodyTooLarge())
+      } else chunks.push(chunk)
+    })
+    request.on('end', () => resolve(ownTurn().then(() => (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)))))
+    request.on('error', reject)
+    request.on('close', () => {
+      if (!request.readableEnded) reject(clientGone())
+    })
+  })
+}
+
+export function clientGone(): CodedError {
+  return new CodedError('ClientGone', 'Cannot read the request body: the client disconnected')
+}
+
+function bodyTooLarge(): ApiError {
   return new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: limit is ${limits.requestBodyBytesMax}`)
 }

@@ -1,5 +1,4 @@
 /** Where the reply to a request is written, whichever HTTP it came by, and how a response of node:http is one. */
-import type { EventEmitter } from 'node:events'
 import type { ServerResponse } from 'node:http'
 
 export type Headers = Readonly<Record<string, string | readonly string[]>>
@@ -22,7 +21,6 @@ export interface Outlet {
 const aloneFromBytes = 16 * 1024
 
 export function outletOf(response: ServerResponse): Outlet {
-  let write = (chunk: string | Uint8Array): EventEmitter | undefined => (response.write(chunk) ? undefined : response)
   return {
     get isGone() {
       return response.destroyed
@@ -36,29 +34,9 @@ export function outletOf(response: ServerResponse): Outlet {
     begin(status, headers) {
       response.writeHead(status, headers as Record<string, string>)
       response.flushHeaders()
-      const { socket } = response
-      // Chunks go to the socket with their frame around them: thousands of watchers are sent the same bytes, and node:http would make three
-      // writes and a timer's work of each.
-      if (socket && response.chunkedEncoding) write = (chunk) => (socket.write(framed(chunk)) ? undefined : socket)
     },
-    write(chunk) {
-      const full = write(chunk)
-      return full && new Promise((resolve) => full.once('drain', () => resolve()))
-    },
+    write: (chunk) => (response.write(chunk) ? undefined : new Promise((resolve) => response.once('drain', resolve))),
     finish: () => void response.end(),
     cut: () => void response.destroy(),
   }
 }
-
-const frames = new WeakMap<Uint8Array, Buffer>()
-
-function framed(chunk: string | Uint8Array): Buffer {
-  const known = typeof chunk === 'string' ? undefined : frames.get(chunk)
-  if (known) return known
-  const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk
-  const frame = bytes.length === 0 ? Buffer.alloc(0) : Buffer.concat([Buffer.from(`${bytes.length.toString(16)}\r\n`), bytes, lineEnd])
-  if (typeof chunk !== 'string') frames.set(chunk, frame)
-  return frame
-}
-
-const lineEnd = Buffer.from('\r\n')

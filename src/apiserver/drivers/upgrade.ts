@@ -1,4 +1,5 @@
 /** Connections that are taken over: WebSockets (ws) and bare streams after a 101 (SPDY, proxied upgrades). HTTP/1.1 only. */
+
 import { type IncomingMessage, ServerResponse, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -7,6 +8,7 @@ import { limits } from '../../base/limits.js'
 import type { Incoming, MessageSocket, Reply, Serve } from '../listener.js'
 import { duplexOf, receivedFrom } from './byte-duplex.js'
 import { outletOf } from './outlet.js'
+import { ownTurn } from './own-turn.js'
 import { sendReply } from './reply.js'
 
 /** Bytes a WebSocket may hold unsent before its sender is made to wait. */
@@ -32,6 +34,7 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
     async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
       socket.on('error', () => socket.destroy())
       const incoming = incomingOf(request)
+      await ownTurn()
       const reply = await serve(incoming)
       if (socket.destroyed) return
       switch (reply.type) {

@@ -1,5 +1,5 @@
 /** What kube-apiserver's flags change: of the actor's configuration, and of the addresses that the whole cluster goes by. */
-import { regexOf } from '../../api/cel/functions/regex.js'
+import { regexOf } from '../../api/regex.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import type { ComponentSettings } from '../options.js'
 import { readAdmissionConfiguration } from './admission-configuration.js'

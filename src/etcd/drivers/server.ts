@@ -1,52 +1,30 @@
-/**
- * The API on a port: gRPC on sockets, with TLS or in the clear. Loaded only where a port was asked for. With TLS clients must have a certificate
- * that the cluster's CA has signed.
- */
+/** Serves the etcd API on a port. Loaded only when one is configured. With TLS, clients need a certificate signed by the cluster's CA. */
 import { createServer, type Server, type Socket } from 'node:net'
-import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import { ServerCredentials } from '@grpc/grpc-js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
-import type { Http2Connection } from '../../base/http2/connection.js'
 import type { Context } from '../../kernel/context.js'
-import { carry } from '../../kernel/drivers/http2-socket.js'
 import type { EtcdListener } from '../../store/config.js'
 import type { StoreService } from '../../store/service.js'
 import { createEtcdApi } from '../api.js'
-import { createGrpc } from '../grpc.js'
+import { createGrpcServer } from './grpc.js'
 import { nodeSecrets } from './secrets.js'
 
 const retryMs = 500
+const keepAliveMs = 60_000
 
-/**
- * What has come over all sockets since the last turn, to be handed over together: requests that come at the same time then share an entry of the
- * log, a sync and the messages between replicas, whichever connections they came over.
- */
-const arrived: { readonly connection: Http2Connection; readonly bytes: Uint8Array }[] = []
-
-function together(connection: Http2Connection, bytes: Uint8Array): void {
-  if (arrived.push({ connection, bytes }) > 1) return
-  setImmediate(() => {
-    for (const one of arrived.splice(0)) one.connection.receive(one.bytes)
-  })
-}
-
-/** Serves the API until it is closed. A port that is taken is tried again: the replica has more to do than this. */
+/** Serves until closed. If the port is in use, the replica keeps working and retries. */
 export async function serveEtcd(context: Context, service: StoreService, listener: EtcdListener): Promise<{ close(): Promise<void> }> {
-  const grpc = createGrpc(createEtcdApi(context, service, { secrets: nodeSecrets, clientUrls: listener.clientUrls }))
+  const grpc = createGrpcServer(createEtcdApi(context, service, { secrets: nodeSecrets, clientUrls: listener.clientUrls }))
+  // We listen ourselves because grpc-js prints every failed bind to stderr.
+  const injector = grpc.createConnectionInjector(credentialsOf(listener))
   const sockets = new Set<Socket>()
-  const connected = (socket: Socket): void => {
+  const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs }, (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
-    carry(socket, grpc({ commonName: commonNameOf(socket) }), { deliver: together })
-  }
-  const { tls } = listener
-  const server = tls
-    ? createTlsServer(
-        { cert: tls.certificate, key: tls.key, ca: tls.clientCa, requestCert: true, rejectUnauthorized: true, ALPNProtocols: ['h2'] },
-        connected,
-      )
-    : createServer(connected)
-  // One that could not be accepted is the client's trouble.
+    injector.injectConnection(socket)
+  })
+  // A failed accept affects only that client.
   server.on('error', () => {})
   context.spawn('serve etcd', () => listen(context, server, listener))
   return {
@@ -55,6 +33,12 @@ export async function serveEtcd(context: Context, service: StoreService, listene
       for (const socket of sockets) socket.destroy()
     },
   }
+}
+
+function credentialsOf({ tls }: EtcdListener): ServerCredentials {
+  if (!tls) return ServerCredentials.createInsecure()
+  const pair = { cert_chain: Buffer.from(tls.certificate), private_key: Buffer.from(tls.key) }
+  return ServerCredentials.createSsl(Buffer.from(tls.clientCa), [pair], true)
 }
 
 async function listen(context: Context, server: Server, { host, port }: EtcdListener): Promise<void> {
@@ -75,9 +59,4 @@ async function listen(context: Context, server: Server, { host, port }: EtcdList
       await sleep(context.clock, retryMs, context.signal).catch(() => {})
     }
   }
-}
-
-function commonNameOf(socket: Socket): string | undefined {
-  const subject = (socket as Partial<TLSSocket>).getPeerCertificate?.()?.subject
-  return subject && (Array.isArray(subject.CN) ? subject.CN[0] : subject.CN)
 }

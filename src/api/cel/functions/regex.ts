@@ -1,29 +1,11 @@
 /** Regular expressions, RE2's: they take time in proportion to the text, whatever the pattern. */
-import { RE2JS } from 're2js'
+import { type Regex, regexOf } from '../../regex.js'
 import { boolType, intType, listOf, stringType } from '../types.js'
 import { ArrayList, Fault, type Value } from '../values.js'
 import { global, type Library, member } from './declare.js'
 
-const compiled = new Map<string, RE2JS | string>()
-const compiledMax = 1000
-
-/** The pattern ready for use, or Go's words for what is wrong with it. */
-export function regexOf(pattern: string): RE2JS | string {
-  const known = compiled.get(pattern)
-  if (known !== undefined) return known
-  let regex: RE2JS | string
-  try {
-    regex = RE2JS.compile(pattern)
-  } catch (error) {
-    regex = error instanceof Error ? error.message : String(error)
-  }
-  if (compiled.size >= compiledMax) compiled.clear()
-  compiled.set(pattern, regex)
-  return regex
-}
-
 const withRegex =
-  (wrong: string, use: (text: string, regex: RE2JS, count: bigint) => Value) =>
+  (wrong: string, use: (text: string, regex: Regex, count: bigint) => Value) =>
   (text: string, pattern: string, count = -1n): Value => {
     const regex = regexOf(pattern)
     return typeof regex === 'string' ? new Fault(wrong + regex) : use(text, regex, count)

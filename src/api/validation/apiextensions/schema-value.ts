@@ -5,11 +5,11 @@
  * Names in messages are relative to the value judged: ` in body must be of type ...` for the value itself.
  */
 import { exactJson } from '../../codec/exact-json.js'
+import { regexOf } from '../../regex.js'
 import { same } from '../checks.js'
 import { type FieldError, type FieldPath, field, invalid, notSupported, required, tooLong, tooMany, typeInvalid } from '../field-path.js'
 import type { Correlation } from './correlation.js'
 import { hasFormat, knownFormat } from './formats.js'
-import { goRegExp } from './go-regexp.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
 
 /** ValidateCustomResource: all that is wrong with the value at `path`. With `correlation` what has not changed is not. */
@@ -119,9 +119,9 @@ function text(value: string, { maxLength, minLength, pattern }: Schema, place: P
   if (maxLength !== undefined && length > maxLength) return [tooLong(pathOf(place), maxLength)]
   if (minLength !== undefined && length < minLength) return [says(place, value, `should be at least ${minLength} chars long`)]
   if (!pattern) return []
-  const expression = goRegExp(pattern)
+  const expression = regexOf(pattern)
   if (typeof expression === 'string') return [says(place, value, `should match '${pattern}, but pattern is invalid: ${expression}'`)]
-  return expression.test(value) ? [] : [says(place, value, `should match '${pattern}'`)]
+  return expression.matcher(value).find() ? [] : [says(place, value, `should match '${pattern}'`)]
 }
 
 const isInt64 = (value: number | bigint): boolean => typeof value === 'bigint' || (Number.isInteger(value) && Math.abs(value) < 2 ** 63)

@@ -2,9 +2,10 @@
  * Structural schemas: each field's type is told outside of anyOf and the like, which may only restrict values
  * (apiextensions-apiserver's pkg/apiserver/schema/{validation,complete}.go, KEP-1152).
  */
+
+import { regexOf } from '../../regex.js'
 import { same } from '../checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
-import { goRegExp } from './go-regexp.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema, someSchema } from './schema-parts.js'
 
 type Level = 'root' | 'items' | 'field'
@@ -128,7 +129,7 @@ function valueRules(schema: Schema, skipAnyOf: boolean, skipFirst: boolean, path
     (schema[name] ?? []).flatMap((part, i) => nestedRules(part, name === 'allOf' && i === 0 && skipFirst, path.child(name).index(i)))
   const errors = [...(skipAnyOf ? [] : list('anyOf')), ...list('allOf'), ...list('oneOf')]
   if (schema.not) errors.push(...nestedRules(schema.not, false, path.child('not')))
-  const pattern = schema.pattern ? goRegExp(schema.pattern) : undefined
+  const pattern = schema.pattern ? regexOf(schema.pattern) : undefined
   if (typeof pattern === 'string')
     errors.push(invalid(path.child('pattern'), schema.pattern, `must be a valid regular expression, but isn't: ${pattern}`))
   return errors

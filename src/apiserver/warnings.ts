@@ -1,0 +1,28 @@
+/** Warning headers, with kube-apiserver's limits (apiserver/pkg/endpoints/filters/warning.go). */
+
+const totalCharactersMax = 4096
+const truncatedCharactersMax = 256
+
+/** One header for each distinct warning. If they exceed the total, each is truncated, and later ones are dropped once the total is reached again. */
+export function warningHeaders(warnings: readonly string[]): string[] {
+  let kept: string[][] = []
+  let total = 0
+  let isTruncating = false
+  for (const warning of new Set(warnings)) {
+    if (isTruncating && total >= totalCharactersMax) break
+    if (warning === '') continue
+    const characters = [...warning].slice(0, isTruncating ? truncatedCharactersMax : undefined)
+    kept.push(characters)
+    total += characters.length
+    if (isTruncating || total <= totalCharactersMax) continue
+    isTruncating = true
+    kept = kept.map((one) => one.slice(0, truncatedCharactersMax))
+    total = kept.reduce((sum, one) => sum + one.length, 0)
+  }
+  return kept.map((characters) => warningHeader(characters.join('')))
+}
+
+/** RFC 7234 warn-text, as apimachinery's net.NewWarningHeader quotes it. */
+function warningHeader(text: string): string {
+  return `299 - "${text.replace(/[\\"]/g, '\\$&').replace(/[^\x20-\x7e]/g, '')}"`
+}
