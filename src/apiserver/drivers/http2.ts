@@ -1,6 +1,8 @@
 /** Serves the TLS connections that negotiated HTTP/2, with node:http2. */
+
 import { constants, createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
+import { relayedSocket } from '../../kernel/drivers/relayed-socket.js'
 import type { Incoming, ListenOptions } from '../listener.js'
 import { httpLimits } from './http-limits.js'
 import { Http2Request, type Peer } from './http2-request.js'
@@ -35,12 +37,11 @@ export function createHttp2Server(options: ListenOptions, vouchers: Vouchers | u
     maxSessionMemory: 4096,
   })
   const sessions = new Set<ServerHttp2Session>()
-  server.on('session', (session) => {
+  function serve(session: ServerHttp2Session, peer: Peer): void {
     sessions.add(session)
     session.once('close', () => sessions.delete(session))
     session.setLocalWindowSize(Math.min(windowBytesMax, streamsMax * httpLimits.streamWindowBytes))
     closeWhenIdle(session, idleTimeoutMs)
-    const peer = peerOf(session.socket as TLSSocket, vouchers)
     let handlers = 0
     session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _flags: number, rawHeaders: string[] = []) => {
       const request = new Http2Request(stream, headers, rawHeaders, peer)
@@ -50,9 +51,13 @@ export function createHttp2Server(options: ListenOptions, vouchers: Vouchers | u
       handlers++
       void answer(request, request).finally(() => handlers--)
     })
-  })
+  }
   return {
-    accept: (socket) => void server.emit('connection', socket),
+    accept(socket) {
+      // The session is created synchronously.
+      server.once('session', (session) => serve(session, peerOf(socket, vouchers)))
+      server.emit('connection', relayedSocket(socket))
+    },
     drain() {
       for (const session of sessions) session.close()
     },

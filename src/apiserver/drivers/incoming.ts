@@ -127,6 +127,7 @@ export function headerValues(rawHeaders: readonly string[], name: string): strin
 
 /** Reads a whole request body. Rejects with 413 when it is over the limit. */
 export function readBody(request: Readable, headers: Incoming['headers']): Promise<Uint8Array> {
+  if (request.readableEnded) return Promise.resolve(new Uint8Array(0))
   if (request.destroyed) return Promise.reject(clientGone())
   const declared = Number(headers['content-length'] ?? 0)
   if (declared > limits.requestBodyBytesMax) return Promise.reject(bodyTooLarge())

@@ -1,9 +1,11 @@
 /** Serves the etcd API on a port. Loaded only when one is configured. With TLS, clients need a certificate signed by the cluster's CA. */
+
 import { createServer, type Server, type Socket } from 'node:net'
 import { ServerCredentials } from '@grpc/grpc-js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
+import { relayedSocket } from '../../kernel/drivers/relayed-socket.js'
 import type { EtcdListener } from '../../store/config.js'
 import type { StoreService } from '../../store/service.js'
 import { createEtcdApi } from '../api.js'
@@ -22,7 +24,7 @@ export async function serveEtcd(context: Context, service: StoreService, listene
   const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs }, (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
-    injector.injectConnection(socket)
+    injector.injectConnection(relayedSocket(socket))
   })
   // A failed accept affects only that client.
   server.on('error', () => {})
