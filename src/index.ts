@@ -12,9 +12,22 @@ export type { ChaosEvent, ChaosResult, Verdict } from './chaos/result.js'
 export type { ActorInfo } from './cluster/actor-info.js'
 export type { ChaosRun, ClusterChaos } from './cluster/chaos.js'
 export { type Cluster, type ClusterEvent, createCluster, type Progress } from './cluster/cluster.js'
+export { openImageStore } from './cluster/images.js'
 export type { ClusterErrorCode, ClusterOptions, ExternalEtcd } from './cluster/options.js'
 export { createStore, type Store, type StoreOptions } from './cluster/store-alone.js'
 export type { TraceOptions, TraceRecording } from './cluster/trace-feed.js'
+export type {
+  Image,
+  ImageConfig,
+  ImageLease,
+  ImageProgress,
+  ImageRemoval,
+  ImageStore,
+  ImageStoreOptions,
+  ImportOptions,
+  PullOptions,
+  RegistryCredential,
+} from './images/types.js'
 export type { ExitReason } from './kernel/host.js'
 export type { HostEvent } from './kernel/host-insight.js'
 export type { ChildState, SupervisionEvent } from './kernel/supervision/supervisor.js'

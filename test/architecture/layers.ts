@@ -19,7 +19,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   raft: { may: ['base'] },
   api: { may: ['base'] },
   // The image store knows nothing of clusters, so the CLI can use it without one.
-  images: { may: ['base'] },
+  images: { may: ['base'], also: ['^src/kernel/drivers/(user-namespace|host-tools)[.]ts$'] },
   // What actors are made of, and what runs off them.
   kernel: { may: ['base', 'telemetry'] },
   // One of them is the library that plays runs, itself or by the pool.
@@ -51,7 +51,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   chaos: { may: ['base', 'telemetry', 'kernel', 'api', 'client'], faces: ['apiserver', 'store'] },
   // Two ways to put it together: threads, and one thread under a seed.
   cluster: {
-    may: ['base', 'telemetry', 'kernel', 'api', 'client', 'chaos', 'trace'],
+    may: ['base', 'telemetry', 'kernel', 'api', 'client', 'chaos', 'trace', 'images'],
     faces: ['store', 'apiserver', 'node'],
     // The runtime server is a process of the cluster's, like its threads; its launcher is all the cluster knows of it.
     // Whether an etcd of one's own answers is found out before anything is started that needs it.

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
+import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
 import { addSim } from './sim.js'
 import { addStore } from './store.js'
@@ -26,6 +27,7 @@ export function buildProgram(run: Run): Command {
     .enablePositionalOptions()
   addUp(program, run)
   addInspect(program, run)
+  addImage(program, run)
   addSim(program, run)
   addChaos(program, run)
   addTrace(program, run)

@@ -1,7 +1,7 @@
 /** Limits on concurrent work within one process. */
 
 /** Rejects as soon as `signal` aborts; `promise` itself runs on. */
-export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const abort = () => reject(signal.reason)
     if (signal.aborted) abort()
@@ -19,6 +19,25 @@ export class KeyedMutex {
     const result = task().finally(() => this.#running.delete(key))
     this.#running.set(key, result)
     return result
+  }
+}
+
+/** Lets concurrent callers with the same key share one run. If the caller that started it aborts, another starts again. */
+export class SingleFlight<T> {
+  readonly #flights = new Map<string, { result: Promise<T>; aborted: boolean }>()
+
+  async run(key: string, signal: AbortSignal, task: () => Promise<T>): Promise<T> {
+    for (let shared = this.#flights.get(key); shared !== undefined; shared = this.#flights.get(key)) {
+      await abortable(Promise.allSettled([shared.result]), signal)
+      if (!shared.aborted) return shared.result
+    }
+    const land = () => {
+      flight.aborted = signal.aborted
+      this.#flights.delete(key)
+    }
+    const flight = { result: task().finally(land), aborted: false }
+    this.#flights.set(key, flight)
+    return flight.result
   }
 }
 

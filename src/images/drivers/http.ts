@@ -93,28 +93,36 @@ export class HttpClient {
       },
       agent: proxy && (await proxyAgent(url, proxy, this.#signal)),
       rejectUnauthorized: !this.isInsecure(url),
-      signal: this.#signal,
     }
-    let timer: NodeJS.Timeout | undefined
-    try {
-      return await new Promise((resolve, reject) => {
-        const silence = () => new Error(`no response for ${idleMsMax / 1000} s`)
-        const outgoing = (url.protocol === 'https:' ? https : http).request(url, options, (message) => {
-          outgoing.setTimeout(idleMsMax, () => message.destroy(silence()))
-          resolve(message)
-        })
-        timer = setTimeout(() => {
-          reject(silence())
-          outgoing.destroy()
-        }, idleMsMax)
-        outgoing.on('error', reject).end(form?.toString())
-      })
-    } catch (cause) {
+    return exchange(url, options, form?.toString(), this.#signal).catch((cause: unknown) => {
       throw connectionError(`${url.host}${proxy ? ` through the proxy ${proxy.host}` : ''}`, cause)
-    } finally {
-      clearTimeout(timer)
-    }
+    })
   }
+}
+
+/** Resolves when the response's headers arrive. The signal and the idle timeout also cover its body. */
+function exchange(url: URL, options: https.RequestOptions, body: string | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted()
+    const request = (url.protocol === 'https:' ? https : http).request(url, options)
+    const fail = (reason: unknown) => {
+      clearTimeout(timer)
+      reject(reason)
+      // Without an error: a socket on its way back to the pool has no listener for one.
+      request.destroy()
+    }
+    const abort = () => fail(signal.reason)
+    const silence = () => new Error(`no response for ${idleMsMax / 1000} s`)
+    const timer = setTimeout(() => fail(silence()), idleMsMax)
+    signal.addEventListener('abort', abort)
+    request.on('error', fail).on('close', () => signal.removeEventListener('abort', abort))
+    request.on('response', (message) => {
+      clearTimeout(timer)
+      request.setTimeout(idleMsMax, () => message.destroy(silence()))
+      resolve(message)
+    })
+    request.end(body)
+  })
 }
 
 function connectionError(target: string, cause: unknown): CodedError {

@@ -50,8 +50,12 @@ export async function applyLayers(layers: readonly Layer[], options: LayerOption
 }
 
 async function* readLayer({ digest, size }: Layer, { pathOf, writer, onProgress }: LayerOptions): Chunks {
-  const file = createReadStream(pathOf(digest), { highWaterMark: 1 << 18 })
-  yield* observed(file, () => onProgress?.({ phase: writer ? 'unpack' : 'verify', item: digest, bytes: file.bytesRead, total: size }))
+  let bytes = 0
+  for await (const chunk of createReadStream(pathOf(digest), { highWaterMark: 1 << 18 })) {
+    bytes += chunk.length
+    onProgress?.({ phase: writer ? 'unpack' : 'verify', item: digest, bytes, total: size })
+    yield chunk
+  }
 }
 
 async function applyEntry(tree: FileTree, header: TarHeader, content: Chunks, writer: RootfsWriter | undefined): Promise<void> {

@@ -1,13 +1,14 @@
 /** The files of a store. Each one appears by a rename once it is complete, so readers need no lock and a crash leaves only garbage. */
-import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createReadStream, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import type { Catalog } from '../catalog.js'
 import { asObject, parseJson } from '../json.js'
 import type { Descriptor, ImageContent } from '../manifest.js'
-import { Digester, errnoOf, keyOf } from './files.js'
-import { currentIdMapping, type IdMapping, removeTree } from './ownership.js'
+import { Digester, errnoOf, keyOf, makeDirectory } from './files.js'
+import { currentIdMapping, type IdMapping } from './ownership.js'
 import { type RootfsInfo, RootfsWriter } from './rootfs-writer.js'
 import type { Session } from './session.js'
 
@@ -27,8 +28,7 @@ export class Layout {
 
   /** Only the owner may enter: images hold setuid programs and private content. */
   create(): void {
-    mkdirSync(this.#dir, { recursive: true })
-    for (const name of ['blobs', 'rootfs', 'sessions', 'tmp']) mkdirSync(join(this.#dir, name), { recursive: true, mode: 0o700 })
+    for (const name of ['blobs', 'rootfs', 'sessions', 'tmp']) makeDirectory(join(this.#dir, name))
     if (process.geteuid && statSync(join(this.#dir, 'blobs')).uid !== process.geteuid())
       throw new CodedError('ImageStoreUnusable', `${this.#dir} belongs to another user; set TROUPE_IMAGE_DIR to a directory of your own`)
   }

@@ -4,6 +4,7 @@ import { chmodSync, closeSync, lchownSync, linkSync, lutimesSync, mkdirSync, ope
 import { rm } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { findTool } from '../../kernel/drivers/host-tools.js'
 import type { Attributes, Change, FileTree } from '../file-tree.js'
 import { errnoOf } from './files.js'
 import type { IdMapping } from './ownership.js'
@@ -17,8 +18,7 @@ export interface RootfsInfo {
 }
 
 const [setuid, setgid] = [0o4000, 0o2000]
-const run = (program: string, args: string[]) =>
-  promisify(execFile)(program, args, { env: { PATH: `${process.env['PATH']}:/usr/sbin:/sbin` } })
+const run = (program: string, args: string[]) => promisify(execFile)(findTool(program) ?? program, args)
 
 export class RootfsWriter {
   readonly info: RootfsInfo = { ownersPreserved: true, bytes: 0, warnings: [] }

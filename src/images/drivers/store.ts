@@ -1,7 +1,8 @@
 /** The image store: content-addressed, shared by a user's clusters, and safe to use from several processes at once. */
 import { setMaxListeners } from 'node:events'
 import { CodedError, codeOf } from '../../base/errors.js'
-import { type Catalog, findImage, isTag, toImage, withoutNames } from '../catalog.js'
+import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { type Catalog, findImage, type ImageRecord, isTag, toImage, withoutNames } from '../catalog.js'
 import { parseReference } from '../reference.js'
 import type {
   Image,
@@ -13,11 +14,10 @@ import type {
   PullOptions,
   TransferOptions,
 } from '../types.js'
-import { KeyedMutex } from './concurrency.js'
+import { KeyedMutex, SingleFlight } from './concurrency.js'
 import { keyOf, storeError } from './files.js'
 import { importArchive, type Operation, pullImage, unpackImage } from './ingest.js'
 import { Layout } from './layout.js'
-import { removeTree } from './ownership.js'
 import { Session } from './session.js'
 import { readSettings, type Settings } from './settings.js'
 
@@ -33,6 +33,7 @@ class LocalImageStore implements ImageStore {
   readonly #settings: Settings
   readonly #layout: Layout
   readonly #mutex = new KeyedMutex()
+  readonly #pulls = new SingleFlight<ImageRecord>()
   readonly #running = new Map<AbortController, Promise<unknown>>()
   #session: Promise<Session> | undefined
   #closed: Promise<void> | undefined
@@ -61,7 +62,7 @@ class LocalImageStore implements ImageStore {
       const found = this.#find(reference)
       if (!found && policy === 'Never') throw new CodedError('ErrImageNeverPull', 'it is not present with pull policy of Never')
       const needsRegistry = !found || (policy === 'Always' && found.name?.imported === false)
-      const record = needsRegistry ? await pullImage(operation, parseReference(reference), options) : found.record
+      const record = needsRegistry ? await this.#download(operation, reference, options) : found.record
       if (options.unpack && !this.#layout.hasRootfs(record.id)) await (await this.#lease(operation, record.id)).release()
       return toImage(record)
     })
@@ -110,6 +111,13 @@ class LocalImageStore implements ImageStore {
   #find(reference: string): ReturnType<typeof findImage> {
     const found = findImage(this.#layout.readCatalog(), reference)
     return found && this.#layout.isComplete(found.record) ? found : undefined
+  }
+
+  /** The pods of a Deployment pull at the same moment, and registries limit requests. Only equal credentials share a pull. */
+  #download(operation: Operation, name: string, options: PullOptions): Promise<ImageRecord> {
+    const reference = parseReference(name)
+    const key = JSON.stringify([reference, options.credentials ?? []])
+    return this.#pulls.run(key, operation.signal, () => pullImage(operation, reference, options))
   }
 
   async #lease(operation: Operation, reference: string): Promise<ImageLease> {

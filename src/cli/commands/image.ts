@@ -1,0 +1,94 @@
+/** `troupe image`: works on the image store directly, whether or not a cluster is running. */
+import { CodedError, messageOf } from '../../base/errors.js'
+import { openImageStore } from '../../images/drivers/store.js'
+import type { Image, ImageRemoval, ImageStore, TransferOptions } from '../../images/types.js'
+import { exitCodeOf, exitCodes } from '../exit-codes.js'
+import { ImageProgressView, shortId } from '../image-progress.js'
+import { megabytes, print, table } from '../output.js'
+
+interface Options {
+  readonly json?: boolean
+  readonly quiet?: boolean
+}
+
+export async function pull(references: readonly string[], options: Options): Promise<number> {
+  const { results, code } = await forEach(references, options, async (store, reference, transfer) => {
+    if (!options.quiet) process.stderr.write(`Pulling ${reference}\n`)
+    const image = await store.pull(reference, transfer)
+    if (image.imported && !options.quiet) process.stderr.write('An imported name is never pulled; "troupe image rm" frees it.\n')
+    return image
+  })
+  if (results.length > 0) print(results, options.json === true, imageTable)
+  return code
+}
+
+export async function importArchives(files: readonly string[], options: Options & { readonly tag?: string }): Promise<number> {
+  const { tag } = options
+  if (tag !== undefined && files.length > 1) throw new CodedError('InvalidOption', '--tag needs a single archive')
+  const { results, code } = await forEach(files, options, (store, file, transfer) =>
+    store.import(file === '-' ? process.stdin : file, { ...transfer, tag }),
+  )
+  if (results.length > 0) print(results.flat(), options.json === true, imageTable)
+  return code
+}
+
+export async function list(options: Options): Promise<number> {
+  print(await openImageStore().list(), options.json === true, imageTable)
+  return exitCodes.ok
+}
+
+export async function remove(references: readonly string[], options: Options): Promise<number> {
+  const { results, code } = await forEach(references, options, (store, reference) => store.remove(reference))
+  const total: ImageRemoval = {
+    untagged: results.flatMap(({ untagged }) => untagged),
+    deleted: results.flatMap(({ deleted }) => deleted),
+    reclaimedBytes: results.reduce((sum, { reclaimedBytes }) => sum + reclaimedBytes, 0),
+  }
+  if (results.length > 0) print(total, options.json === true, removalText)
+  return code
+}
+
+export async function prune(options: Options & { readonly all?: boolean }): Promise<number> {
+  const store = openImageStore()
+  print(await store.prune({ all: options.all }).finally(() => store.close()), options.json === true, removalText)
+  return exitCodes.ok
+}
+
+/** A failure is reported and does not stop the other items. The exit code is that of the first failure. */
+async function forEach<T>(
+  items: readonly string[],
+  { quiet }: Options,
+  work: (store: ImageStore, item: string, transfer: TransferOptions) => Promise<T>,
+): Promise<{ results: T[]; code: number }> {
+  const store = openImageStore()
+  const view = quiet ? undefined : new ImageProgressView(process.stderr)
+  const results: T[] = []
+  let code: number = exitCodes.ok
+  for (const item of items) {
+    try {
+      results.push(await work(store, item, { onProgress: (progress) => view?.show(progress) }).finally(() => view?.end()))
+    } catch (error) {
+      process.stderr.write(`troupe: ${messageOf(error)}\n`)
+      code ||= exitCodeOf(error)
+    }
+  }
+  await store.close()
+  return { results, code }
+}
+
+function imageTable(images: readonly Image[]): string {
+  const distinct = new Map(images.map((image) => [image.id, image]))
+  const rows = [...distinct.values()].flatMap(({ id, repoTags, repoDigests, size, imported }) => {
+    const names = repoTags.length > 0 ? repoTags : [repoDigests[0] ?? '<none>']
+    return names.map((name) => [name, shortId(id), megabytes(size), imported ? 'import' : 'registry'])
+  })
+  return table(['IMAGE', 'ID', 'SIZE', 'SOURCE'], rows)
+}
+
+function removalText({ untagged, deleted, reclaimedBytes }: ImageRemoval): string {
+  return [
+    ...untagged.map((name) => `Untagged ${name}`),
+    ...deleted.map((id) => `Deleted ${id}`),
+    `Reclaimed ${megabytes(reclaimedBytes)}`,
+  ].join('\n')
+}

@@ -1,0 +1,27 @@
+/** Subcommands of `troupe image`. */
+import type { Command } from 'commander'
+import type { Run } from './arguments.js'
+
+export function addImage(program: Command, run: Run): void {
+  const image = program.command('image').description('Manage the container images that your clusters share under --runtime oci')
+  const commands = () => import('../commands/image.js')
+  const subcommand = (name: string, description: string) => image.command(name).description(description).option('--json', 'Print JSON')
+  subcommand('pull', 'Download images from their registries')
+    .argument('<image...>', 'Image name, with an optional tag or digest')
+    .option('-q, --quiet', 'Hide progress')
+    .action((images: string[], options) => run(async () => (await commands()).pull(images, options)))
+  subcommand('import', 'Add images from "docker save" or OCI archives; pods use them without a registry')
+    .argument('<file...>', 'Tar archive, optionally compressed with gzip or zstd; - reads stdin')
+    .option('-t, --tag <name>', 'Store the image under this name instead of the names in the archive')
+    .option('-q, --quiet', 'Hide progress')
+    .action((files: string[], options) => run(async () => (await commands()).importArchives(files, options)))
+  subcommand('ls', 'List images')
+    .alias('list')
+    .action((options) => run(async () => (await commands()).list(options)))
+  subcommand('rm', 'Remove tags, and each image with its last tag')
+    .argument('<image...>', 'Image name or id')
+    .action((images: string[], options) => run(async () => (await commands()).remove(images, options)))
+  subcommand('prune', 'Delete untagged images and the leftovers of interrupted pulls')
+    .option('-a, --all', 'Delete every image that no container is using')
+    .action((options) => run(async () => (await commands()).prune(options)))
+}
