@@ -28,7 +28,8 @@ export interface ClusterStatus {
   readonly etcd?: Cluster['etcd']
   readonly pid: number
   readonly startedAt: number
-  readonly actors: { readonly running: number; readonly total: number; readonly restarts: number }
+  readonly actors: { readonly running: number; readonly total: number; readonly restarts: number; readonly dormant?: number }
+  readonly problems?: readonly { readonly actor: string; readonly message: string }[]
 }
 
 /** Serves a cluster's commands; `down` is called once when it is asked to stop. Resolves when the socket listens. */
@@ -132,7 +133,9 @@ async function statusOf(cluster: Cluster, startedAt: number): Promise<ClusterSta
       running: actors.filter(({ state }) => state === 'running').length,
       total: actors.length,
       restarts: actors.reduce((sum, { restarts }) => sum + restarts, 0),
+      dormant: actors.filter(({ dormant }) => dormant).length,
     },
+    problems: actors.flatMap(({ name, problems = [] }) => problems.map((message) => ({ actor: name, message }))),
   }
 }
 

@@ -7,6 +7,11 @@ export interface ActorInfo {
   /** Names of the supervisors above it, the root first. */
   readonly path: readonly string[]
   readonly state: ChildState
+  /** True while an on-demand actor has no thread because it has no work. Its state is 'running'. */
+  readonly dormant?: boolean
+  /** Lasting problems that the actor reports, such as a stuck informer. Absent when there are none. */
+  readonly problems?: readonly string[]
+  /** One more than its restarts. */
   readonly incarnation: number
   readonly restarts: number
   /** Messages waiting; undefined when the actor does not answer. */
@@ -18,11 +23,11 @@ export interface ActorInfo {
   readonly externalBytes?: number
   /** Present while it has failed too often: since when (milliseconds since 1970), how often it was tried again, and why. */
   readonly degraded?: TreeNode['degraded']
-  /** Share of the last look's window that its event loop was busy, 0 to 1. */
+  /** Recent utilization of its event loop, 0 to 1. */
   readonly load?: number
   /** Why its last incarnation ended. */
   readonly lastExit?: string
-  /** What the actor shows of itself. */
+  /** Diagnostic state, which differs by role. */
   readonly details?: unknown
 }
 
@@ -53,6 +58,8 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
     ...(health
       ? { mailbox: health.mailbox, handled: health.handled, deadLetters: sum(health.deadLetters), heapBytes: health.heapBytes }
       : {}),
+    ...(node.dormant ? { dormant: true, mailbox: 0, handled: 0, deadLetters: 0, heapBytes: 0, externalBytes: 0, load: 0 } : {}),
+    ...(health?.problems ? { problems: health.problems } : {}),
     ...(usage ? { load: usage.eventLoopUtilization, externalBytes: usage.externalBytes } : {}),
     ...(node.degraded ? { degraded: node.degraded } : {}),
     ...(node.lastExit ? { lastExit: `${node.lastExit.type}: ${node.lastExit.message}` } : {}),

@@ -89,7 +89,7 @@ export function createThreadStage(options: ThreadStageOptions): ThreadStage {
       )
       return found.find((status) => status?.role === 'leader')?.name
     },
-    kill: (actor, message) => supervisor()?.incarnation(actor)?.kill('killed', message),
+    kill: (actor, message) => void supervisor()?.kill(actor, message),
     onEvent(listener) {
       listeners.add(listener)
       return { cancel: () => void listeners.delete(listener) }

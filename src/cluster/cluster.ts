@@ -12,7 +12,7 @@ import { createActorTransport } from '../client/transport-actor.js'
 import type { Context } from '../kernel/context.js'
 import type { HostEvent } from '../kernel/host-insight.js'
 import type { NoProtocol } from '../kernel/protocol.js'
-import { createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
+import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
 import { type RuntimeServer, startRuntimeServer } from '../node/runtime/drivers/process/launch.js'
@@ -34,7 +34,7 @@ import { renderKubeconfig } from './kubeconfig.js'
 import { watchForLoss } from './lost-store.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents, withLoopbackShare } from './options.js'
 import type { ClusterPki, EtcdAccess, PkiRequest } from './pki.js'
-import { sparesOf, withProcesses } from './placement.js'
+import { sparesOf, withPlacement } from './placement.js'
 import { withPodNetwork } from './pod-network.js'
 import { leave, untilReady } from './readiness.js'
 import { type ScheduledBackups, startBackups } from './scheduled-backups.js'
@@ -129,6 +129,7 @@ class Run {
   readonly #progress: (progress: Progress) => void
   readonly #events = createEventStream<ClusterEvent>()
   readonly #stopping = new AbortController()
+  readonly #running = new Set<string>()
   #state: Exclude<Cluster['state'], 'degraded'> = 'running'
   #dataDir: DataDir | undefined
   #host: ThreadHost | undefined
@@ -311,8 +312,8 @@ class Run {
 
   /** The host, its guest and the tree of all actors, of which none is started yet. */
   async #assemble(surroundings: Parameters<typeof topology>[1]): Promise<{ transport: Transport; supervisor: Supervisor }> {
-    const { onLog, hangMs, seed = randomSeed(), spares, processes = [] } = this.#options
-    const tree = withProcesses(topology(this.#settings, surroundings), processes)
+    const { onLog, hangMs, seed = randomSeed(), spares } = this.#options
+    const tree = withPlacement(topology(this.#settings, surroundings), this.#settings, this.#options)
     const host = createThreadHost({
       entryOf,
       seed,
@@ -349,7 +350,7 @@ class Run {
       context,
       clock: createSystemClock(),
       supervisor: () => this.#supervisor,
-      faults: host,
+      faults: activatingFaults(host, supervisor),
       transport,
       https: this.#https,
       http: httpStatus,
@@ -363,10 +364,9 @@ class Run {
     this.#events.push(event)
     this.#crashed(event)
     this.#stage?.supervised(event)
+    if (event.type === 'ended' || event.type === 'removed') this.#running.delete(event.name)
     if (event.type !== 'running') return
-    const names = this.#supervisor?.names() ?? []
-    const running = names.filter((name) => this.#supervisor?.incarnation(name)?.isReady)
-    this.#progress({ step: 'actors', done: running.length, of: names.length })
+    this.#progress({ step: 'actors', done: this.#running.add(event.name).size, of: this.#supervisor?.names().length ?? 0 })
   }
 
   cluster(): Cluster {
@@ -421,16 +421,14 @@ class Run {
   }
 
   async #kill(name: string): Promise<void> {
-    const incarnation = this.#supervisor?.incarnation(name)
-    if (!incarnation) {
-      const names = this.#supervisor?.names() ?? []
+    const names = this.#supervisor?.names() ?? []
+    if (!names.includes(name)) {
       throw new CodedError('NoSuchActor', `Cannot kill "${name}": no actor of this name; there are ${names.join(', ')}`, {
         details: { names },
       })
     }
     this.#traces?.mark('fault', name, 'killed by request')
-    incarnation.kill('killed', 'killed by request')
-    await incarnation.exit
+    await this.#supervisor?.kill(name, 'killed by request')
   }
 
   async #restart(name: string): Promise<void> {

@@ -53,6 +53,11 @@ export interface ClusterOptions extends ComponentArguments {
   readonly spares?: number
   /** Actor names or roles (`*` is a wildcard) to run as child processes, so that a kill is a real SIGKILL. Default none. */
   readonly processes?: readonly string[]
+  /**
+   * Names or roles (`*` is a wildcard) of actors that share worker threads to save memory: controllers, the scheduler and simulated
+   * nodes. A hang then restarts every actor of the thread. Simulated nodes also share when there are more than 10, unless this is `[]`.
+   */
+  readonly sharedThreads?: readonly string[]
   /** Raft timing: 'default' (heartbeat 50 ms, election 500 ms) or 'fast' (10 ms, 100 ms). */
   readonly raftProfile?: 'default' | 'fast'
   /**
@@ -176,7 +181,9 @@ export interface NodeSettings {
   readonly ip: string
 }
 
-const nodesMax = 250
+/** Nodes that run containers each take a /24 of one /16. */
+const realNodesMax = 250
+const simulatedNodesMax = 2_000
 const sparesMax = 4
 const apiServersMax = 5
 
@@ -211,6 +218,7 @@ function refuse(option: string, value: unknown, must: string): never {
 export function resolveOptions(options: ClusterOptions): ClusterSettings {
   const { name = 'troupe', nodes = 3, runtime = 'process', replicas = 3, host = '127.0.0.1', port = 0, raftProfile = 'default' } = options
   if (!/^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name)) refuse('name', name, 'at most 40 lower-case letters, digits and dashes')
+  const nodesMax = runtime === 'sim' ? simulatedNodesMax : realNodesMax
   if (!Number.isInteger(nodes) || nodes < 0 || nodes > nodesMax) refuse('nodes', nodes, `an integer from 0 to ${nodesMax}`)
   if (![1, 3, 5].includes(replicas)) refuse('replicas', replicas, '1, 3 or 5')
   if (!['process', 'sim', 'auto'].includes(runtime)) refuse('runtime', runtime, "'process', 'sim' or 'auto'")
@@ -263,8 +271,10 @@ function externalEtcdOf({ store, replicas, etcdPort, backup }: ClusterOptions): 
 }
 
 function nodeSettings(number: number, simulated: boolean): NodeSettings {
-  const pods = simulated ? '10.244' : '127.244'
-  return { name: `node-${number}`, podCidr: `${pods}.${number}.0/24`, ip: simulated ? `172.30.0.${number + 1}` : `${pods}.${number}.1` }
+  const name = `node-${number}`
+  if (!simulated) return { name, podCidr: `127.244.${number}.0/24`, ip: `127.244.${number}.1` }
+  const host = number + 1
+  return { name, podCidr: `10.${244 + (number >> 8)}.${number & 255}.0/24`, ip: `172.30.${host >> 8}.${host & 255}` }
 }
 
 /** Whether anything is said of a component, or one is left out. */

@@ -1,16 +1,54 @@
-/** Where actors run, when a user says so: a tree whose workers of these names or roles have a process of their own. */
+/** Decides where each actor runs: in its own thread (the default), a shared thread, or its own process. */
+import { CodedError } from '../base/errors.js'
 import { matchesActor } from '../kernel/faults.js'
-import type { ChildSpec, SupervisorSpec } from '../kernel/supervision/child-spec.js'
+import type { StartSpec } from '../kernel/host.js'
+import type { ChildSpec, SupervisorSpec, WorkerSpec } from '../kernel/supervision/child-spec.js'
+import type { ClusterOptions, ClusterSettings } from './options.js'
 
-/** The same tree; `processes` are names or roles, `*` is any text. */
-export function withProcesses(tree: SupervisorSpec, processes: readonly string[]): SupervisorSpec {
-  if (processes.length === 0) return tree
-  const placed = (spec: ChildSpec): ChildSpec => {
-    if (spec.type === 'supervisor') return { ...spec, children: spec.children.map(placed) }
-    const { start } = spec
-    return matchesActor(processes, start) ? { ...spec, start: { ...start, placement: { type: 'process' as const } } } : spec
+/** A cluster with more simulated nodes than this runs them on shared threads by default. */
+export const isolatedNodesMax = 10
+const actorsPerThread = 500
+/** The heap limit of a shared thread. */
+const sharedHeapMiB = 2_048
+const nodeRoles = ['kubelet', 'proxy']
+
+function workersOf(spec: ChildSpec): WorkerSpec[] {
+  return spec.type === 'worker' ? [spec] : spec.children.flatMap(workersOf)
+}
+
+function mapWorkers(tree: SupervisorSpec, change: (spec: WorkerSpec) => WorkerSpec): SupervisorSpec {
+  return { ...tree, children: tree.children.map((child) => (child.type === 'worker' ? change(child) : mapWorkers(child, change))) }
+}
+
+/** The same tree with placements. Throws 'InvalidOption' when `sharedThreads` names no actor that can share. */
+export function withPlacement(
+  tree: SupervisorSpec,
+  { runtime, nodes }: Pick<ClusterSettings, 'runtime' | 'nodes'>,
+  { processes = [], sharedThreads }: Pick<ClusterOptions, 'processes' | 'sharedThreads'>,
+): SupervisorSpec {
+  // Killing an actor on a shared thread would not close its sockets and files.
+  const canShare = ({ role }: StartSpec) => role === 'controller' || role === 'scheduler' || (runtime === 'sim' && nodeRoles.includes(role))
+  const unmatched = sharedThreads?.find((glob) => !workersOf(tree).some(({ start }) => canShare(start) && matchesActor([glob], start)))
+  if (unmatched !== undefined) {
+    const message = `Cannot start a cluster: sharedThreads has "${unmatched}", which matches no controller, scheduler, or kubelet or proxy of a simulated node`
+    throw new CodedError('InvalidOption', message, { details: { option: 'sharedThreads' } })
   }
-  return { ...tree, children: tree.children.map(placed) }
+  const isLarge = nodes.length > isolatedNodesMax && sharedThreads?.length !== 0
+  const shared = [...(sharedThreads ?? []), ...(isLarge ? nodeRoles : [])]
+  let nodeActors = 0
+  return mapWorkers(tree, (spec) => {
+    const { start } = spec
+    if (matchesActor(processes, start)) return { ...spec, start: { ...start, placement: { type: 'process' } } }
+    if (!canShare(start) || !matchesActor(shared, start)) return spec
+    const leaf = nodeRoles.includes(start.role)
+    const thread = leaf ? `nodes-${1 + Math.floor(nodeActors++ / actorsPerThread)}` : 'control-plane'
+    return {
+      ...spec,
+      // A simulated node has no traffic to forward, and each proxy would watch every Node, Service and EndpointSlice.
+      ...(start.role === 'proxy' ? { onDemand: 'dormant' } : {}),
+      start: { ...start, leaf, heapMiB: sharedHeapMiB, placement: { type: 'shared', thread } },
+    }
+  })
 }
 
 /**
@@ -18,12 +56,7 @@ export function withProcesses(tree: SupervisorSpec, processes: readonly string[]
  * controllers' code, since most actors are controllers, and serves whoever else dies and has such a heap.
  */
 export function sparesOf(tree: SupervisorSpec, count?: number): Readonly<Record<string, number>> {
-  const entries = new Set<string>()
-  const look = (spec: ChildSpec): void => {
-    if (spec.type === 'worker') entries.add(spec.start.entry)
-    else for (const child of spec.children) look(child)
-  }
-  look(tree)
+  const entries = new Set(workersOf(tree).map(({ start }) => start.entry))
   if (count === undefined) return entries.has('controller') ? { controller: 1 } : {}
   return Object.fromEntries([...entries].map((entry) => [entry, count]))
 }

@@ -5,7 +5,7 @@
  *   troupe (one-for-one, all at once)
  *   ├── store (one-for-one): store-1, store-2, store-3
  *   ├── api (one-for-one): apiserver, and as many more as are wanted: apiserver-2, ...
- *   ├── control-plane (one-for-one): scheduler, the controllers, dns where Pods have a network
+ *   ├── control-plane (one-for-one): scheduler, the controllers and their activator, dns where Pods have a network
  *   └── nodes (one-for-one): for each node its kubelet and its proxy
  *
  * Where the store is an etcd of its own, store-1 is the one actor that speaks for it.
@@ -13,18 +13,37 @@
  * No restart touches a sibling: who loses a peer sees a broken call or watch and goes on with the peer's successor.
  */
 
-import type { StartSpec } from '../kernel/host.js'
 import type { Backoff, ChildSpec, SupervisorSpec, WorkerSpec } from '../kernel/supervision/child-spec.js'
+import { withActivator } from './activation.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from './pki.js'
 import { apiServerNetwork, proxyNetwork } from './pod-network.js'
 
-/**
- * Controllers with little to do, or whose work can wait a moment. They sit in one thread: a thread each would cost ten
- * times the memory, and a cluster would be up later. Who of them hangs or fills the heap takes the others along.
- */
-const smallControllers = [
+const trustBundlePublisher = 'kube-apiserver-serving-clustertrustbundle-publisher-controller'
+/** Controllers of what is served only where somebody has asked for it, by group-version. */
+const controllersOfApis = {
+  'certificates.k8s.io/v1alpha1': [trustBundlePublisher],
+  'certificates.k8s.io/v1beta1': [trustBundlePublisher, 'podcertificaterequest-cleaner-controller'],
+  'scheduling.k8s.io/v1alpha2': ['podgroup-protection-controller'],
+  'storagemigration.k8s.io/v1beta1': ['storage-version-migrator-controller'],
+} as const
+const optionalControllers: readonly string[] = [...new Set(Object.values(controllersOfApis).flat())]
+
+/** The controllers of a cluster, by upstream's names; src/controllers/catalog.ts has their code. */
+export const controllerNames = [
+  'serviceaccount-token-controller',
+  'serviceaccount-controller',
+  'root-ca-certificate-publisher-controller',
+  'namespace-controller',
+  'deployment-controller',
+  'replicaset-controller',
+  'job-controller',
+  'endpoints-controller',
+  'endpointslice-controller',
+  'garbage-collector-controller',
+  'node-lifecycle-controller',
+  'taint-eviction-controller',
   'statefulset-controller',
   'daemonset-controller',
   'replicationcontroller-controller',
@@ -53,39 +72,8 @@ const smallControllers = [
   'token-cleaner-controller',
   'bootstrap-signer-controller',
   'legacy-serviceaccount-token-cleaner-controller',
-] as const
-
-const trustBundlePublisher = 'kube-apiserver-serving-clustertrustbundle-publisher-controller'
-/** Controllers of what is served only where somebody has asked for it, by group-version. They are small too. */
-const controllersOfApis = {
-  'certificates.k8s.io/v1alpha1': [trustBundlePublisher],
-  'certificates.k8s.io/v1beta1': [trustBundlePublisher, 'podcertificaterequest-cleaner-controller'],
-  'scheduling.k8s.io/v1alpha2': ['podgroup-protection-controller'],
-  'storagemigration.k8s.io/v1beta1': ['storage-version-migrator-controller'],
-} as const
-const optionalControllers: readonly string[] = [...new Set(Object.values(controllersOfApis).flat())]
-
-/** The controllers of a cluster, by upstream's names; src/controllers/catalog.ts has their code. */
-export const controllerNames = [
-  'serviceaccount-token-controller',
-  'serviceaccount-controller',
-  'root-ca-certificate-publisher-controller',
-  'namespace-controller',
-  'deployment-controller',
-  'replicaset-controller',
-  'job-controller',
-  'endpoints-controller',
-  'endpointslice-controller',
-  'garbage-collector-controller',
-  'node-lifecycle-controller',
-  'taint-eviction-controller',
-  ...smallControllers,
   ...new Set(Object.values(controllersOfApis).flat()),
 ] as const
-
-/** Where a controller's actor runs: absent, in a thread of its own. */
-const controllerPlacement = (name: string): Pick<StartSpec, 'placement'> =>
-  [...smallControllers, ...optionalControllers].includes(name) ? { placement: { type: 'shared', thread: 'small-controllers' } } : {}
 
 /** Where things lie and what is secret: what the tree needs beside the settings. */
 export interface Surroundings {
@@ -218,12 +206,14 @@ function controlPlane({ components }: ClusterSettings, around: Surroundings): Ch
   return [
     ...(components?.hasScheduler === false ? [] : [worker('scheduler', 'scheduler', components?.scheduler ?? {})]),
     ...(nameServer ? [worker('dns', 'dns', { ip: nameServer.ip, port: nameServer.port, domain: domainOf(components) })] : []),
-    ...controllers.map((name) => {
-      const workers = components?.workers[name]
-      const own = { ...toldToOne(name, around, components?.signing), ...(workers === undefined ? {} : { workers }) }
-      const spec = worker('controller', name, { controller: name, ...shared, ...own })
-      return { ...spec, start: { ...spec.start, ...controllerPlacement(name) } }
-    }),
+    ...withActivator(
+      controllers.map((name) => {
+        const workers = components?.workers[name]
+        const own = { ...toldToOne(name, around, components?.signing), ...(workers === undefined ? {} : { workers }) }
+        return worker('controller', name, { controller: name, ...shared, ...own })
+      }),
+      apisOn,
+    ),
   ]
 }
 

@@ -6,8 +6,8 @@ import { createClient } from '../client/client.js'
 import { createActorTransport } from '../client/transport-actor.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
-import type { NoProtocol } from '../kernel/protocol.js'
 import { type ControllerName, loadController, loadedController } from './catalog.js'
+import { type ControllerProtocol, IdleTracker } from './framework/activation/idle.js'
 import { type Controller, type ControllerPorts, runController } from './framework/controller.js'
 import type { ControllerSettings } from './framework/settings.js'
 
@@ -15,7 +15,7 @@ export interface ControllerConfig extends ControllerSettings {
   readonly controller: ControllerName
 }
 
-export const controllerActor: Behaviour<NoProtocol, ControllerConfig, ControllerPorts> = {
+export const controllerActor: Behaviour<ControllerProtocol, ControllerConfig, ControllerPorts> = {
   role: 'controller',
   init(context, config, ports) {
     // Loaded beforehand (the simulator's way: no turn of the real event loop may come in between) or on demand.
@@ -26,8 +26,14 @@ export const controllerActor: Behaviour<NoProtocol, ControllerConfig, Controller
   },
 }
 
-function begin(context: Context, controller: Controller, settings: ControllerSettings, ports: ControllerPorts): Instance<NoProtocol> {
+function begin(
+  context: Context,
+  controller: Controller,
+  settings: ControllerSettings,
+  ports: ControllerPorts,
+): Instance<ControllerProtocol> {
   const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: controller.name })
-  const inspect = runController(controller, { context, client, settings, ports })
-  return { inspect }
+  const idle = new IdleTracker(context)
+  const inspect = runController(controller, { context, client, settings, ports, idle })
+  return { inspect, calls: { idle: (_params, { signal }) => idle.isIdle(signal) } }
 }

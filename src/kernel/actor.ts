@@ -19,11 +19,12 @@ import { createDirectory } from './directory.js'
 import type { Envelope } from './envelope.js'
 import { isControl } from './envelope.js'
 import { createFaultBoard, type FaultSpec } from './faults.js'
-import { createFaultyClock } from './faulty-clock.js'
+import { createFaultyClock, guardClock } from './faulty-clock.js'
 import { createFaultyLink } from './faulty-link.js'
 import { createHandlers } from './handlers.js'
 import type { Link } from './link.js'
 import { createMailbox } from './mailbox.js'
+import { type ClockOffset, OffsetClock } from './offset-clock.js'
 import type { Platform } from './platform.js'
 import { type Causing, createPoisonFilter, culpritOf, isCausing, type PoisonBrief } from './poison.js'
 import type { Protocol } from './protocol.js'
@@ -41,6 +42,8 @@ export interface ActorHealth {
   readonly waitingFor: Readonly<Record<string, number>>
   /** Heap in use; 0 where the stage cannot tell. */
   readonly heapBytes: number
+  /** What it reports through Context.problem(); absent when there is nothing. */
+  readonly problems?: readonly string[]
 }
 
 export interface RunningActor {
@@ -55,6 +58,7 @@ export interface RunningActor {
   fault(spec: FaultSpec): void
   /** Ends a fault; returns how often it acted. */
   heal(id: string): number
+  setClockOffset(offset: ClockOffset): void
   /** Tells `observer` of every message event from now on; of none with undefined. */
   observe(observer: TraceObserver | undefined): void
   deadLetters(): DeadLetterReport
@@ -108,7 +112,10 @@ class Actor implements RunningActor, SessionHost {
   readonly #mailbox = createMailbox<{ session: Session; envelope: Envelope }>(limits.mailboxMessagesMax)
   readonly #deadLetters
   readonly #metrics = createMetrics()
+  /** For the kernel's own deadlines. */
   readonly #clock: Clock
+  readonly #offsetClock: OffsetClock
+  readonly #problems = new Map<string, string>()
   readonly #stopping = new AbortController()
   /** The live session with each peer; those of dead incarnations are gone from here before the next one starts. */
   readonly #sessions = new Map<string, Session>()
@@ -132,15 +139,17 @@ class Actor implements RunningActor, SessionHost {
     this.#self = self
     this.#platform = platform
     this.#faults = createFaultBoard((id, count) => platform.faultHit?.(id, count))
-    this.#clock = guardClock(createFaultyClock(platform.clock, this.#faults), (run) => this.#unlessPaused(run))
+    const faultyClock = createFaultyClock(platform.clock, this.#faults)
+    this.#offsetClock = new OffsetClock(faultyClock)
+    this.#clock = guardClock(faultyClock, (run) => this.#unlessPaused(run))
     this.#directory = createDirectory((run) => platform.defer(() => this.#unlessPaused(run)))
-    this.tracer = createTracer(slot, self.incarnation, () => platform.clock.monotonic())
+    this.tracer = createTracer(slot, self.incarnation, () => platform.clock.monotonic(), platform.tracing)
     this.#deadLetters = createDeadLetters(this.#metrics, () => platform.clock.now())
     this.#watched = watched
     this.#work = createHandlers({
       name: self.name,
       instance: () => this.#instance,
-      now: () => this.now(),
+      now: () => this.#offsetClock.monotonic(),
       unknown: (session, envelope) => this.deadLetter('no-such-method', session, envelope),
       crash: (error, session, envelope) => this.crash(error, { session, envelope }),
     })
@@ -168,7 +177,8 @@ class Actor implements RunningActor, SessionHost {
     )
     return {
       self: this.#self,
-      clock: this.#clock,
+      clock: guardClock(this.#offsetClock, (run) => this.#unlessPaused(run)),
+      steadyClock: this.#clock,
       random,
       ids: createIds(random.fork('ids')),
       log,
@@ -185,8 +195,18 @@ class Actor implements RunningActor, SessionHost {
       },
       crash: (error) => this.crash(error),
       finish: () => this.#platform.finished?.(),
+      supervise: (request) => this.#guard(() => this.#platform.supervise?.(request)),
+      problem: (key, message) => {
+        if (message === undefined) return void this.#problems.delete(key)
+        if (!this.#problems.has(key)) log.warn(message)
+        this.#problems.set(key, message)
+      },
       faults: this.#faults,
     }
+  }
+
+  setClockOffset(offset: ClockOffset): void {
+    this.#offsetClock.set(offset)
   }
 
   crash(error: unknown, cause?: { readonly session: Session; readonly envelope: Causing }): void {
@@ -405,7 +425,8 @@ class Actor implements RunningActor, SessionHost {
     if (this.#stopped) return
     this.#directory.update(event)
     // The link closes by itself, behind the last frame; this is for a session that is still connecting.
-    if (event.type === 'down') this.#clock.after(linkCloseGraceMs, () => this.#drop(event.address))
+    if (event.type === 'down' && this.#sessions.has(event.address.name))
+      this.#clock.after(linkCloseGraceMs, () => this.#drop(event.address))
   }
 
   #drop(address: Address): void {
@@ -423,6 +444,7 @@ class Actor implements RunningActor, SessionHost {
       deadLetters: this.#deadLetters.counts(),
       waitingFor: Object.fromEntries(waiting.map((session) => [session.peerName, session.pending])),
       heapBytes: 0,
+      ...(this.#problems.size > 0 ? { problems: [...this.#problems.values()] } : {}),
     }
   }
 
@@ -461,6 +483,7 @@ class Actor implements RunningActor, SessionHost {
     if (this.#stopped) return
     for (const session of [...this.#open]) session.shut('ActorDown', `"${this.#self.name}" stopped`)
     this.#stopped = true
+    this.#offsetClock.cancelAll()
     // Nothing it waits for comes any more, and nothing it does has an effect; but what waits must not be kept for ever.
     this.#stopping.abort(new CodedError('Cancelled', `"${this.#self.name}" stopped`))
   }
@@ -468,13 +491,3 @@ class Actor implements RunningActor, SessionHost {
 
 /** How long a dead peer's link may take to close by itself, so that its last answers are still read. */
 const linkCloseGraceMs = 40
-
-/** A clock whose timers die with the actor; what their callbacks throw is a crash. */
-function guardClock(clock: Clock, guard: (run: () => void) => void): Clock {
-  return {
-    now: () => clock.now(),
-    monotonic: () => clock.monotonic(),
-    after: (delayMs, run) => clock.after(delayMs, () => guard(run)),
-    every: (periodMs, run) => clock.every(periodMs, () => guard(run)),
-  }
-}

@@ -15,6 +15,8 @@ import type { Stream } from './stream.js'
 export interface Context {
   readonly self: Address
   readonly clock: Clock
+  /** The clock without the host's advances (offset-clock.ts), for timeouts of I/O. */
+  readonly steadyClock?: Clock
   readonly random: Random
   readonly ids: Ids
   readonly log: Logger
@@ -42,8 +44,17 @@ export interface Context {
    * Absent where there is no stage.
    */
   finish?(): void
+  /** Asks the supervisor to start or release the thread of an on-demand worker. Requests arrive in order. */
+  supervise?(request: SupervisorRequest): void
+  /** Reports a lasting problem, such as a stuck informer, in `troupe ps` and `status`. An undefined message clears the key. */
+  problem?(key: string, message: string | undefined): void
   /** The faults in force, for who carries those of its own layer out; absent where there is no stage. */
   readonly faults?: Faults
+}
+
+export interface SupervisorRequest {
+  readonly type: 'activate' | 'release'
+  readonly name: string
 }
 
 export interface MonitorEvent {

@@ -50,7 +50,7 @@ function endsIncarnation({ layer, type }: FaultSpec): boolean {
 }
 
 /** A dead or hung incarnation needs no healing: its successor begins with what is in the table. */
-function unlessGone(error: unknown): undefined {
+export function unlessGone(error: unknown): undefined {
   const code = codeOf(error)
   if (code !== 'ActorDown' && code !== 'DeadlineExceeded') throw error instanceof Error ? error : new CodedError('Internal', String(error))
   return undefined

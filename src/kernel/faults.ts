@@ -57,6 +57,8 @@ export type FaultOf<L extends FaultLayer> = Extract<FaultSpec, { readonly layer:
 export interface Faults {
   /** Those of a layer, oldest first. */
   of<L extends FaultLayer>(layer: L): readonly FaultOf<L>[]
+  /** Whether any fault is in force. */
+  any?(): boolean
   /** Calls `listener` after each change. */
   onChange(listener: () => void): { cancel(): void }
   /** The fault has acted once more. */
@@ -85,6 +87,7 @@ export function createFaultBoard(onHit: (id: string, count: number) => void = ()
   }
   return {
     of: <L extends FaultLayer>(layer: L) => (byLayer[layer] ?? none) as readonly FaultOf<L>[],
+    any: () => specs.size > 0,
     onChange(listener) {
       listeners.add(listener)
       return { cancel: () => void listeners.delete(listener) }

@@ -86,3 +86,13 @@ export function createFaultyClock(clock: Clock, faults: Faults): Clock {
 }
 
 const idle: Timer = { cancel() {} }
+
+/** A clock whose timers run through `guard`, which holds them back while the actor is paused and drops them once it is dead. */
+export function guardClock(clock: Clock, guard: (run: () => void) => void): Clock {
+  return {
+    now: () => clock.now(),
+    monotonic: () => clock.monotonic(),
+    after: (delayMs, run) => clock.after(delayMs, () => guard(run)),
+    every: (periodMs, run) => clock.every(periodMs, () => guard(run)),
+  }
+}

@@ -7,6 +7,7 @@
 import type { Timer } from '../base/clock.js'
 import type { ActorHealth } from './actor.js'
 import type { Address } from './address.js'
+import type { SupervisorRequest } from './context.js'
 import type { DeadLetterReport } from './dead-letters.js'
 import type { FaultSpec } from './faults.js'
 import type { Culprit } from './poison.js'
@@ -24,6 +25,8 @@ export interface StartSpec {
   readonly heapFloorMiB?: number
   /** Where it runs, where a stage has a choice; default a thread of its own. */
   readonly placement?: Placement
+  /** On threads, leaves are not announced to each other, so that thousands of them cost linear time and memory. */
+  readonly leaf?: boolean
 }
 
 /**
@@ -88,8 +91,8 @@ export interface Usage {
 }
 
 export interface Host {
-  /** Starts an incarnation; its number is one more than the last of this name. */
-  start(spec: StartSpec): Incarnation
+  /** Starts an incarnation; its number is one more than the last of this name. `onRequest` receives its Context.supervise() calls. */
+  start(spec: StartSpec, onRequest?: (request: SupervisorRequest) => void): Incarnation
 }
 
 /** What a host can do to its actors. */

@@ -3,9 +3,11 @@ import type { Clock } from '../base/clock.js'
 import type { LogRecord } from '../base/log.js'
 import type { Random } from '../base/random.js'
 import type { Address } from './address.js'
+import type { SupervisorRequest } from './context.js'
 import type { ActorFault } from './faults.js'
 import type { Link } from './link.js'
 import type { Culprit } from './poison.js'
+import type { TracerLimits } from './tracer.js'
 import type { ReportedWait } from './wait-graph.js'
 
 /** What a stage gives an actor. */
@@ -25,6 +27,8 @@ export interface Platform {
   failed(error: unknown, culprit?: Culprit): void
   /** The actor has done its work; the stage stops it. */
   finished?(): void
+  supervise?(request: SupervisorRequest): void
+  readonly tracing?: TracerLimits
   /** The actor's calls that have been outstanding for long; none any more when it is empty. */
   waiting?(waits: readonly ReportedWait[]): void
   /** The message whose handler's own code runs now, undefined when none does; told only to who watches for poison. */

@@ -44,7 +44,15 @@ function eventOf(envelope: Envelope, { at, direction, peer, type, count }: Omit<
   return id === undefined ? { at, direction, peer, type, method, count } : { at, direction, peer, type, method, id, count }
 }
 
-export function createTracer(slot: number, incarnation: number, monotonic: () => number, ringEvents = 512): Tracer {
+export interface TracerLimits {
+  /** Events kept for a crash report. Default 512. */
+  readonly ringEvents?: number
+  /** Entries of the vector clock that messages carry while nothing is recorded. Default: all. */
+  readonly unrecordedSlots?: number
+}
+
+export function createTracer(slot: number, incarnation: number, monotonic: () => number, limits: TracerLimits = {}): Tracer {
+  const { ringEvents = 512, unrecordedSlots = Number.POSITIVE_INFINITY } = limits
   const clock: number[] = []
   for (let i = 0; i <= slot; i++) clock.push(0)
   // A successor's events come after its predecessor's, without having to know how far that one got.
@@ -59,7 +67,7 @@ export function createTracer(slot: number, incarnation: number, monotonic: () =>
   return {
     send() {
       count()
-      return { clock, slot }
+      return { clock: observer || clock.length <= unrecordedSlots ? clock : clock.slice(0, unrecordedSlots), slot }
     },
     receive({ clock: theirs }) {
       for (let i = 0; i < theirs.length; i++) {

@@ -7,6 +7,7 @@ import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
 import { controllerActor } from '../controllers/actor.js'
 import { controllerNames, loadController } from '../controllers/catalog.js'
+import { activatorActor } from '../controllers/framework/activation/actor.js'
 import type { StartSpec } from '../kernel/host.js'
 import { kubeletActor } from '../node/kubelet/actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../node/kubelet/simulated.js'
@@ -67,6 +68,7 @@ export function createScenery(timeline: Timeline): Scenery {
         ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
       },
     }),
+    activator: () => ({ behaviour: activatorActor, ports: {} }),
     scheduler: () => ({ behaviour: schedulerActor, ports: {} }),
     // Simulated volumes hold nothing that could be removed.
     controller: () => ({ behaviour: controllerActor, ports: { removeDirectory: async () => {} } }),

@@ -5,7 +5,7 @@ import type { StageActor } from '../chaos/vocabulary.js'
 import type { Transport } from '../client/transport.js'
 import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
-import type { SupervisionEvent, Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
+import { activatingFaults, type SupervisionEvent, type Supervisor, type TreeNode } from '../kernel/supervision/supervisor.js'
 import type { StoreProtocol } from '../store/protocol.js'
 
 export interface SimStageOptions {
@@ -25,7 +25,7 @@ export function createSimStage({ context, clock, supervisor, faults, transport, 
   return {
     name: 'sim',
     clock,
-    faults,
+    faults: activatingFaults(faults, supervisor),
     transport,
     actors: () => actorsOf(supervisor.tree()),
     async leader() {
@@ -37,7 +37,7 @@ export function createSimStage({ context, clock, supervisor, faults, transport, 
       }
       return undefined
     },
-    kill: (actor, message) => supervisor.incarnation(actor)?.kill('killed', message),
+    kill: (actor, message) => void supervisor.kill(actor, message),
     onEvent: (listener) =>
       onSupervision(({ type, name, reason }) => {
         if (type !== 'running' && type !== 'ended' && type !== 'degraded') return

@@ -8,12 +8,13 @@ import type { LogRecord } from '../base/log.js'
 import { type RunningActor, startActor } from '../kernel/actor.js'
 import { type Address, sameAddress } from '../kernel/address.js'
 import type { Behaviour } from '../kernel/behaviour.js'
-import type { MonitorEvent } from '../kernel/context.js'
+import type { MonitorEvent, SupervisorRequest } from '../kernel/context.js'
 import { createFaultTable, type FaultTable } from '../kernel/fault-table.js'
 import type { FaultSpec } from '../kernel/faults.js'
 import { type ExitReason, type FaultHost, finishMs, type Host, type Incarnation, injectedHangMs, type StartSpec } from '../kernel/host.js'
 import type { HostInsight } from '../kernel/host-insight.js'
 import type { Link } from '../kernel/link.js'
+import { type ClockHost, type ClockOffset, type ClockOffsets, createClockOffsets } from '../kernel/offset-clock.js'
 import { createOversight, type Oversight, type OversightOptions } from '../kernel/oversight.js'
 import type { Protocol } from '../kernel/protocol.js'
 import { createRecording, type StageEvent, type StageObserver } from '../kernel/recording.js'
@@ -39,7 +40,7 @@ export interface SimHostOptions {
   readonly oversight?: OversightOptions
 }
 
-export interface SimHost extends Host, HostInsight, FaultHost {
+export interface SimHost extends Host, HostInsight, FaultHost, ClockHost {
   /** One more actor that is nobody's child: a scenario's or a test's own. */
   join<P extends Protocol>(name: string, behaviour: Behaviour<P, undefined, undefined>): Promise<{ leave(): Promise<void> }>
   /** Those that live now, in order of name. */
@@ -63,6 +64,7 @@ export function createSimHost(options: SimHostOptions): SimHost {
   const stage: Stage = {
     ...options,
     faults,
+    clocks: createClockOffsets(() => actors.values()),
     overseer: oversight,
     random,
     announce(event) {
@@ -102,11 +104,11 @@ export function createSimHost(options: SimHostOptions): SimHost {
     return { address: { role, name, incarnation }, slot }
   }
   return {
-    start(spec) {
+    start(spec, onRequest) {
       const { address, slot } = register(spec.role, spec.name)
       const actor = new SimActor(address, slot, stage, options.cast(spec, address))
       actors.set(spec.name, actor)
-      timeline.after(random.between(15, 40), `${spec.name} starts`, () => void actor.begin(spec.config))
+      timeline.after(random.between(15, 40), `${spec.name} starts`, () => void actor.begin(spec.config, onRequest))
       return actor
     },
     async join(name, behaviour) {
@@ -116,6 +118,7 @@ export function createSimHost(options: SimHostOptions): SimHost {
       await actor.begin(undefined)
       return { leave: async () => actor.kill('killed', 'left') }
     },
+    advanceClock: stage.clocks.advanceClock,
     fault: (name, spec) => faults.fault(name, spec),
     heal: (name, id) => faults.heal(name, id),
     onFaultHit: (listener) => faults.onFaultHit(listener),
@@ -130,6 +133,7 @@ export function createSimHost(options: SimHostOptions): SimHost {
 interface Stage extends SimHostOptions {
   readonly faults: FaultTable
   readonly random: { float(): number }
+  readonly clocks: ClockOffsets
   readonly overseer: Oversight
   announce(event: MonitorEvent): void
   running(): Address[]
@@ -169,7 +173,7 @@ class SimActor implements Incarnation {
     this.ready.catch(() => {})
   }
 
-  async begin(config: unknown): Promise<void> {
+  async begin(config: unknown, onRequest?: (request: SupervisorRequest) => void): Promise<void> {
     if (this.#over) return
     const { timeline, onLog } = this.#stage
     const { behaviour, ports } = this.#casting
@@ -195,12 +199,14 @@ class SimActor implements Incarnation {
           failed: (error, culprit) =>
             this.#end({ type: 'crashed', message: messageOf(error), trace: this.#actor?.trace() ?? [], ...(culprit ? { culprit } : {}) }),
           finished: () => void this.stop(finishMs),
+          supervise: (request) => onRequest?.(request),
           waiting: (waits) => this.#stage.overseer.waiting(this.address, waits),
         },
         poison: this.#stage.overseer.brief(name),
         faults: this.#stage.faults.of(name),
         started: (actor) => {
           this.#actor = actor
+          actor.setClockOffset(this.#stage.clocks.of(this.address))
           this.#record(actor)
           for (const peer of this.#stage.running()) actor.directory({ type: 'up', address: peer })
         },
@@ -310,6 +316,9 @@ class SimActor implements Incarnation {
   async heal(id: string) {
     this.#tell({ type: 'fault', ...this.#self(), detail: `over: ${id}` })
     return this.#actor?.heal(id) ?? 0
+  }
+  async setClockOffset(offset: ClockOffset) {
+    this.#actor?.setClockOffset(offset)
   }
   async health() {
     return this.#actor?.health() ?? { mailbox: 0, handled: 0, deadLetters: {}, waitingFor: {}, heapBytes: 0 }

@@ -121,10 +121,9 @@ export async function createStagehand(
       }
     },
     kill(name) {
-      const incarnation = supervisor.incarnation(name)
-      if (!incarnation) throw new CodedError('NoSuchActor', `Cannot kill "${name}": no such actor`)
+      if (!supervisor.names().includes(name)) throw new CodedError('NoSuchActor', `Cannot kill "${name}": no such actor`)
       mark('fault', name, 'killed by the scenario')
-      incarnation.kill('killed', 'killed by the scenario')
+      void supervisor.kill(name, 'killed by the scenario')
     },
     async leader() {
       let leader = ''

@@ -15,7 +15,7 @@ export interface InspectOptions {
 export async function status({ name, json = false }: InspectOptions): Promise<number> {
   const { socket } = await registrationOf(name)
   const found = await sendCommand<ClusterStatus>(socket, 'GET', '/status')
-  print(found, json, ({ state, server, kubeconfig, dataDir, etcd, pid, startedAt, actors }) =>
+  print(found, json, ({ state, server, kubeconfig, dataDir, etcd, pid, startedAt, actors, problems = [] }) =>
     [
       `Name         ${name}`,
       `State        ${state}`,
@@ -26,7 +26,8 @@ export async function status({ name, json = false }: InspectOptions): Promise<nu
         ? [`etcd         ${etcd.endpoints.join(',')}`, `             --cacert ${etcd.ca} --cert ${etcd.certificate} --key ${etcd.key}`]
         : []),
       `Process      ${pid}, up ${Math.round((Date.now() - startedAt) / 1000)} s`,
-      `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts`,
+      `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,
+      ...problems.map(({ actor, message }) => `Problem      ${actor}: ${message}`),
     ].join('\n'),
   )
   return exitCodes.ok
@@ -37,7 +38,7 @@ export async function ps({ name, json = false }: InspectOptions): Promise<number
   const actors = await sendCommand<ActorInfo[]>(socket, 'GET', '/actors')
   print(actors, json, (all) =>
     table(
-      ['ACTOR', 'ROLE', 'SUPERVISOR', 'STATE', 'INCARNATION', 'RESTARTS', 'MAILBOX', 'HEAP', 'CPU', 'LAST EXIT'],
+      ['ACTOR', 'ROLE', 'SUPERVISOR', 'STATE', 'INCARNATION', 'RESTARTS', 'MAILBOX', 'HEAP', 'CPU', 'LAST EXIT', 'NOTES'],
       all.map((actor) => [
         actor.name,
         actor.role,
@@ -49,6 +50,7 @@ export async function ps({ name, json = false }: InspectOptions): Promise<number
         megabytes(actor.heapBytes),
         actor.load === undefined ? '-' : `${(actor.load * 100).toFixed(1)}%`,
         actor.lastExit ?? '-',
+        actor.dormant ? 'dormant' : (actor.problems?.join('; ') ?? '-'),
       ]),
     ),
   )

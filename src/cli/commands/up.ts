@@ -20,6 +20,7 @@ export interface UpOptions extends ComponentWords {
   readonly nodes: number
   readonly runtime: 'process' | 'sim' | 'auto'
   readonly port: number
+  readonly sharedThreads?: readonly string[]
   readonly apiservers?: number
   readonly etcdPort?: number
   readonly store?: string
@@ -99,6 +100,7 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
     port: options.port,
     ...(options.apiservers === undefined ? {} : { apiServers: options.apiservers }),
     ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort }),
+    ...(options.sharedThreads ? { sharedThreads: options.sharedThreads } : {}),
     ...storeOptions(options),
     ...(ephemeral ? {} : { dataDir: options.dataDir ?? defaultDataDir(options.name) }),
     ...(options.kubeconfig ? { kubeconfig: options.kubeconfig } : {}),

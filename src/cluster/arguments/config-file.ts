@@ -30,6 +30,7 @@ const readers = {
   raftProfile: asText,
   chaos: asBoolean,
   disable: asTexts,
+  sharedThreads: asTexts,
 } as const
 
 /** The names of everything that a file may say. */

@@ -22,6 +22,7 @@ import { isConflict, isNamespaceTerminating } from '../../client/status-error.js
 import { createWorkQueue, type WorkQueue } from '../../client/workqueue.js'
 import type { Context } from '../../kernel/context.js'
 import { mutated } from '../mutants.js'
+import { IdleTracker } from './activation/idle.js'
 import type { ControllerCrypto } from './crypto.js'
 import type { ControllerSettings } from './settings.js'
 
@@ -79,6 +80,8 @@ export interface ControllerOptions {
   readonly ports?: ControllerPorts
   /** Default createReadYourWrites(); tests hand in another to show what it is good for. */
   readonly writes?: ReadYourWrites
+  /** Is told of the controller's work, timers and informers. */
+  readonly idle?: IdleTracker
 }
 
 /** Milliseconds after which a key that waits for its own writes is looked at again, if no event came first. */
@@ -87,11 +90,12 @@ const staleRetryMs = 250
 /** Runs `controller` until the context is told to stop. Returns what `inspect` shows. */
 export function runController(
   controller: Controller,
-  { context, client, settings = {}, ports = {}, writes = createReadYourWrites() }: ControllerOptions,
+  { context, client, settings = {}, ports = {}, writes = createReadYourWrites(), idle = new IdleTracker(context) }: ControllerOptions,
 ): () => unknown {
-  const queue = createWorkQueue(context.clock)
+  const tracked: Context = { ...context, clock: idle.clock }
+  const queue = createWorkQueue(idle.clock)
   const awaited: Informer<ApiObject>[] = []
-  const events = createEventRecorder({ context, client, component: controller.component ?? controller.name })
+  const events = createEventRecorder({ context: tracked, client, component: controller.component ?? controller.name })
   const durations = context.metrics.histogram(
     'workqueue_work_duration_seconds',
     'How long processing an item takes',
@@ -99,7 +103,7 @@ export function runController(
   )
   const retries = context.metrics.counter('workqueue_retries_total', 'Retries handled by the workqueue')
   const reconcile = controller.start({
-    context,
+    context: tracked,
     client,
     queue,
     writes,
@@ -107,15 +111,16 @@ export function runController(
     settings,
     now: () => context.clock.now(),
     crypto: async () => {
-      if (!ports.crypto) throw new CodedError('Unsupported', 'Cannot sign: there is no cryptography here')
+      if (!ports.crypto) throw new CodedError('Unsupported', 'Cannot sign: the simulator has no cryptography')
       return ports.crypto()
     },
     removeDirectory: async (path) => {
-      if (!ports.removeDirectory) throw new CodedError('Unsupported', `Cannot remove ${path}: there is no disk here`)
+      if (!ports.removeDirectory) throw new CodedError('Unsupported', `Cannot remove ${path}: this controller has no disk access`)
       return ports.removeDirectory(path)
     },
     watch(resource, options = {}) {
       const informer = createInformer(context, client, resource, options)
+      idle.informers.push(informer)
       if (!options.unawaited) awaited.push(informer)
       context.spawn(`watch ${resource.resource}`, () => informer.run())
       return informer
@@ -127,10 +132,12 @@ export function runController(
   async function work(): Promise<void> {
     for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
       const startedAt = context.clock.monotonic()
+      const done = idle.begin()
       try {
         await workOn(key)
       } finally {
         queue.done(key)
+        done()
         durations.observe((context.clock.monotonic() - startedAt) / 1000)
       }
     }

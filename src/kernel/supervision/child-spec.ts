@@ -37,6 +37,8 @@ export interface WorkerSpec {
   readonly shutdownMs: Shutdown
   /** How long its init may take before it counts as failed. */
   readonly startMs: number
+  /** It has a thread only while it is needed (Context.supervise), and begins in this state. */
+  readonly onDemand?: 'dormant' | 'active'
   /** Its end for good may end its supervisor (see AutoShutdown). Never of a permanent child. */
   readonly significant?: boolean
 }

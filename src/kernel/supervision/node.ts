@@ -1,6 +1,7 @@
 /** What the nodes of a supervision tree have in common, and what they tell the world. */
 import type { Clock } from '../../base/clock.js'
 import type { Random } from '../../base/random.js'
+import type { SupervisorRequest } from '../context.js'
 import type { ExitReason, Host } from '../host.js'
 import type { ChildSpec } from './child-spec.js'
 
@@ -16,10 +17,13 @@ export interface SupervisionEvent {
   /**
    * 'escalated': a supervisor gave up and has failed for its parent. 'degraded': a supervisor gave up on one child, which
    * is tried again after delayMs ('retrying'), until it has run for a period or was restarted by hand ('recovered').
+   * 'activated', 'dormant': an on-demand worker got or released its thread; neither is a restart.
    */
   readonly type:
     | 'starting'
     | 'running'
+    | 'activated'
+    | 'dormant'
     | 'ended'
     | 'restarting'
     | 'escalated'
@@ -54,6 +58,8 @@ export interface TreeNode {
   readonly state: ChildState
   readonly incarnation: number
   readonly restarts: number
+  /** It is 'running', but has no thread until it has work. */
+  readonly dormant?: boolean
   readonly lastExit?: ExitReason
   /** Its supervisor has given up on it, and it has not yet run for long enough since. */
   readonly degraded?: Degradation
@@ -65,6 +71,7 @@ export interface World {
   readonly host: Host
   readonly clock: Clock
   readonly random: Random
+  readonly request: (request: SupervisorRequest) => void
   readonly emit: (event: SupervisionEvent) => void
 }
 

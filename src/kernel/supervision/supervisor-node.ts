@@ -23,6 +23,8 @@ export interface Entry {
   readonly retry: BackoffCounter
   /** Added at run time. */
   readonly dynamic: boolean
+  /** Stopped on request: only restartChild() starts it again. */
+  held: boolean
   degraded: Degradation | undefined
   probation: Timer | undefined
 }
@@ -78,6 +80,7 @@ export class SupervisorNode implements ChildNode {
       backoff: createBackoff(this.spec.backoff, this.#world.random),
       retry: createBackoff(this.spec.degradedRetry ?? degradedRetry, this.#world.random),
       dynamic,
+      held: false,
       degraded: undefined,
       probation: undefined,
     }
@@ -141,7 +144,7 @@ export class SupervisorNode implements ChildNode {
       if (isLive(node)) await node.stop()
       if (signal.aborted) return
     }
-    for (const { node } of ordered) node.state = meanwhile
+    for (const { node, held } of ordered) if (!held) node.state = meanwhile
     if (delayMs > 0) await sleep(this.#clock, delayMs, signal).catch(() => {})
     if (signal.aborted) return
     if (this.spec.order === 'parallel') {
@@ -157,7 +160,7 @@ export class SupervisorNode implements ChildNode {
   }
 
   async #startChild(entry: Entry): Promise<void> {
-    if (!this.entries.includes(entry)) return
+    if (entry.held || !this.entries.includes(entry)) return
     const { degraded, node } = entry
     if (degraded) {
       entry.degraded = { ...degraded, retries: degraded.retries + 1 }
@@ -285,10 +288,19 @@ export class SupervisorNode implements ChildNode {
 
   /** Stops the child, if it lives, and starts it, whatever state it is in; nobody else is touched, and nothing is counted. */
   async restartChild(entry: Entry): Promise<void> {
+    entry.held = false
+    if (entry.node instanceof WorkerNode) entry.node.isWanted = true
     await this.#carryOut([entry], 0, 'backing-off')
     if (entry.node.state !== 'running') return
     entry.probation?.cancel()
     this.#recovered(entry)
+  }
+
+  async stopChild(entry: Entry): Promise<void> {
+    entry.held = true
+    entry.degraded = undefined
+    await entry.node.stop()
+    this.#settleWhenSettled()
   }
 
   async addChild(spec: ChildSpec): Promise<Entry> {

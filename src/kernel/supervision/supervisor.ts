@@ -9,7 +9,7 @@
 import type { Clock } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
-import type { ExitReason, Host, Incarnation } from '../host.js'
+import type { ExitReason, FaultHost, Host, Incarnation } from '../host.js'
 import { type ChildSpec, checkTree, nameOf, type SupervisorSpec } from './child-spec.js'
 import type { SupervisionEvent, TreeNode, World } from './node.js'
 import { type Entry, SupervisorNode } from './supervisor-node.js'
@@ -26,8 +26,14 @@ export interface Supervisor {
   /** Stops everybody in reverse order of start. */
   stop(): Promise<void>
   tree(): TreeNode
-  /** The incarnation of a worker that runs or starts now. */
+  /** The incarnation of a worker that runs or starts now; undefined while it is dormant. */
   incarnation(name: string): Incarnation | undefined
+  /** Gives a dormant worker its thread, and resolves when that is ready. Does nothing for any other name. */
+  activate(name: string): Promise<void>
+  /** Kills a worker, dormant or not, and resolves when it is dead. Returns undefined when there is no such worker. */
+  kill(name: string, message: string): Promise<void> | undefined
+  /** Stops a worker or supervisor and keeps it stopped until restart(). Throws 'NoSuchActor'. */
+  stopChild(name: string): Promise<void>
   /** Names of the workers. */
   names(): readonly string[]
   /**
@@ -50,7 +56,12 @@ export function createSupervisor(
   world: { host: Host; clock: Clock; random: Random; onEvent?: (event: SupervisionEvent) => void },
 ): Supervisor {
   checkTree(spec)
-  const shared: World = { host: world.host, clock: world.clock, random: world.random, emit: world.onEvent ?? (() => {}) }
+  const worker = (name: string): WorkerNode | undefined => {
+    const node = pathTo(root, name)?.at(-1)?.entry.node
+    return node instanceof WorkerNode ? node : undefined
+  }
+  const { host, clock, random, onEvent = () => {} } = world
+  const shared: World = { host, clock, random, emit: onEvent, request: ({ type, name }) => void worker(name)?.[type]() }
   let reject: (error: Error) => void = () => {}
   const gaveUp = new Promise<never>((_, refuse) => {
     reject = refuse
@@ -64,9 +75,12 @@ export function createSupervisor(
     start: () => Promise.race([root.start(), gaveUp]),
     stop: () => root.stop(),
     tree: () => root.tree(),
-    incarnation: (name) => {
-      const node = pathTo(root, name)?.at(-1)?.entry.node
-      return node instanceof WorkerNode ? node.incarnation : undefined
+    incarnation: (name) => worker(name)?.incarnation,
+    activate: async (name) => worker(name)?.activate(),
+    kill: (name, message) => worker(name)?.kill(message),
+    async stopChild(name) {
+      const { supervisor, entry } = pathTo(root, name)?.at(-1) ?? noSuchActor('stop', name)
+      await supervisor.stopChild(entry)
     },
     names: () => workerNames(root),
     restart: (name) => restart(root, name),
@@ -75,6 +89,26 @@ export function createSupervisor(
       const { supervisor, entry } = pathTo(root, name)?.at(-1) ?? noSuchActor('remove', name)
       await supervisor.removeChild(entry)
     },
+  }
+}
+
+/** The same faults, except that one that names a dormant worker activates it first. */
+export function activatingFaults(faults: FaultHost, supervisor: Supervisor): FaultHost {
+  /** A heal must not overtake the fault that it ends. */
+  const activations = new Map<string, Promise<void>>()
+  return {
+    async fault(name, spec) {
+      const activation = activations.get(name) ?? supervisor.activate(name)
+      activations.set(name, activation)
+      await activation
+      activations.delete(name)
+      await faults.fault(name, spec)
+    },
+    async heal(name, id) {
+      await activations.get(name)
+      return faults.heal(name, id)
+    },
+    onFaultHit: (listener) => faults.onFaultHit(listener),
   }
 }
 
@@ -94,8 +128,11 @@ function pathTo(supervisor: SupervisorNode, name: string): readonly Step[] | und
   return undefined
 }
 
-function workerNames(supervisor: SupervisorNode): string[] {
-  return supervisor.entries.flatMap(({ node }) => (node instanceof SupervisorNode ? workerNames(node) : [node.spec.start.name]))
+function workerNames(supervisor: SupervisorNode, names: string[] = []): string[] {
+  for (const { node } of supervisor.entries)
+    if (node instanceof SupervisorNode) workerNames(node, names)
+    else names.push(node.spec.start.name)
+  return names
 }
 
 function noSuchActor(what: string, name: string): never {

@@ -1,21 +1,31 @@
 /**
- * A worker in its supervisor's tree: starts incarnations, ends those that are late, and reports ends that were not asked
- * for. Who starts it again is its supervisor's decision.
+ * A worker in its supervisor's tree. It starts incarnations, ends those that start too slowly, and reports ends that nobody asked
+ * for. Its supervisor decides whether to start it again.
+ *
+ * An on-demand worker is 'running' to its supervisor whether or not it has a thread. Activation and release are not restarts:
+ *
+ *   dormant ─activate→ activating ─ready→ active ─release→ releasing ─exit→ dormant (activating, if it was asked for meanwhile)
  */
 import { assert } from '../../base/assert.js'
 import type { ExitReason, Incarnation } from '../host.js'
 import type { WorkerSpec } from './child-spec.js'
-import { type ChildNode, type ChildState, isLive, type TreeNode, type World } from './node.js'
+import { type ChildNode, type ChildState, isLive, type SupervisionEvent, type TreeNode, type World } from './node.js'
 
-/** 24 days: what timers know as for ever. */
+/** 24 days, the longest timer. */
 const foreverMs = 2 ** 31 - 1
 
 export class WorkerNode implements ChildNode {
   readonly spec: WorkerSpec
   readonly #world: World
   readonly #ended: (exit: ExitReason, ranMs: number) => void
+  /** Undefined while it is dormant. */
   incarnation: Incarnation | undefined
   state: ChildState = 'waiting'
+  /** Whether it should have a thread while it runs. */
+  isWanted: boolean
+  #starts = 0
+  #startedAt = 0
+  #isReleasing = false
   #lastExit: ExitReason | undefined
   #stopping: Promise<void> | undefined
   /** Settles at the first readiness after start() was called, however many incarnations that takes. */
@@ -27,43 +37,99 @@ export class WorkerNode implements ChildNode {
     this.spec = spec
     this.#world = world
     this.#ended = ended
+    this.isWanted = spec.onDemand !== 'dormant'
+  }
+
+  get #isDormant(): boolean {
+    return this.state === 'running' && !this.incarnation
+  }
+
+  #emit(type: SupervisionEvent['type'], reason?: ExitReason): void {
+    const { clock, emit } = this.#world
+    emit({ at: clock.now(), type, name: this.spec.start.name, incarnation: this.#starts, ...(reason ? { reason } : {}) })
   }
 
   start(): Promise<void> {
     assert(!isLive(this), `"${this.spec.start.name}" runs once`)
-    const { clock, host, emit } = this.#world
-    const startedAt = clock.monotonic()
     this.#ready ??= new Promise((resolve) => {
       this.#settleReady = resolve
     })
     const ready = this.#ready
-    const incarnation = host.start(this.spec.start)
+    this.#starts++
+    this.#startedAt = this.#world.clock.monotonic()
+    this.incarnation = undefined
+    if (this.isWanted) {
+      this.#launch()
+      this.state = 'starting'
+      this.#emit('starting')
+    } else this.#becameReady()
+    return ready
+  }
+
+  #becameReady(): void {
+    this.state = 'running'
+    this.#emit('running')
+    this.settle()
+  }
+
+  #launch(): void {
+    const { clock, host, request } = this.#world
+    const { start, startMs } = this.spec
+    const incarnation = host.start(start, request)
     this.incarnation = incarnation
-    this.state = 'starting'
-    const { name, incarnation: number } = incarnation.address
-    emit({ at: clock.now(), type: 'starting', name, incarnation: number })
-    const { startMs } = this.spec
     const giveUp = () => incarnation.kill('killed', `not ready within ${startMs} ms`)
     const late = incarnation.deadline?.(startMs, giveUp) ?? clock.after(startMs, giveUp)
     incarnation.ready.then(
       () => {
         late.cancel()
-        if (this.incarnation !== incarnation || this.state !== 'starting') return
-        this.state = 'running'
-        emit({ at: clock.now(), type: 'running', name, incarnation: number })
-        this.settle()
+        if (this.incarnation !== incarnation) return
+        if (this.state === 'starting') this.#becameReady()
+        else if (this.state === 'running') this.#emit('activated')
       },
       () => {},
     )
     void incarnation.exit.then((exit) => {
       late.cancel()
-      emit({ at: clock.now(), type: 'ended', name, incarnation: number, reason: exit })
-      this.#lastExit = exit
-      if (this.state === 'stopping' || this.incarnation !== incarnation) return
-      this.state = exit.type === 'shutdown' ? 'stopped' : 'failed'
-      this.#ended(exit, clock.monotonic() - startedAt)
+      this.#exited(exit)
     })
-    return ready
+  }
+
+  #exited(exit: ExitReason): void {
+    const wasReleased = this.#isReleasing && exit.type === 'shutdown' && this.state === 'running'
+    this.#isReleasing = false
+    if (wasReleased) {
+      this.incarnation = undefined
+      return this.isWanted ? this.#launch() : this.#emit('dormant')
+    }
+    this.#emit('ended', exit)
+    this.#lastExit = exit
+    if (this.state === 'stopping') return
+    this.state = exit.type === 'shutdown' ? 'stopped' : 'failed'
+    this.#ended(exit, this.#world.clock.monotonic() - this.#startedAt)
+  }
+
+  /** Resolves when a running worker's thread is ready or has failed. One that is down gets its thread when it next starts. */
+  async activate(): Promise<void> {
+    this.isWanted = true
+    if (this.#isDormant) this.#launch()
+    if (this.#isReleasing) await this.incarnation?.exit
+    if (this.state === 'running') await this.incarnation?.ready.catch(() => {})
+  }
+
+  release(): void {
+    if (!this.spec.onDemand || this.state !== 'running' || !this.incarnation?.isReady || this.#isReleasing) return
+    this.isWanted = false
+    this.#isReleasing = true
+    void this.incarnation.stop(this.#shutdownMs)
+  }
+
+  /** Resolves when it is dead. A dormant worker is activated to be killed. */
+  async kill(message: string): Promise<void> {
+    void this.activate()
+    if (this.#isReleasing) await this.incarnation?.exit
+    const { incarnation } = this
+    incarnation?.kill('killed', message)
+    await incarnation?.exit
   }
 
   settle(): void {
@@ -83,26 +149,29 @@ export class WorkerNode implements ChildNode {
     return this.#stopping
   }
 
+  get #shutdownMs(): number {
+    return typeof this.spec.shutdownMs === 'number' ? this.spec.shutdownMs : foreverMs
+  }
+
   async #stop(): Promise<void> {
     this.state = 'stopping'
-    const { shutdownMs } = this.spec
-    if (shutdownMs === 'brutal-kill') {
+    if (this.spec.shutdownMs === 'brutal-kill') {
       this.incarnation?.kill('killed', 'killed to stop')
       await this.incarnation?.exit
-    } else await this.incarnation?.stop(shutdownMs === 'infinity' ? foreverMs : shutdownMs)
+    } else await this.incarnation?.stop(this.#shutdownMs)
     this.state = 'stopped'
     this.settle()
   }
 
   tree(): TreeNode {
-    const number = this.incarnation?.address.incarnation ?? 0
     return {
       name: this.spec.start.name,
       type: 'worker',
       role: this.spec.start.role,
       state: this.state,
-      incarnation: number,
-      restarts: Math.max(0, number - 1),
+      incarnation: this.#starts,
+      restarts: Math.max(0, this.#starts - 1),
+      ...(this.#isDormant ? { dormant: true } : {}),
       ...(this.#lastExit ? { lastExit: this.#lastExit } : {}),
       children: [],
     }

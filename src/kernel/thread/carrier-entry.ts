@@ -3,12 +3,14 @@
  * error that nobody catches, a hang or a full heap ends them all. One of them that crashes or is killed is halted: nothing
  * it still does has an effect, but what its drivers hold open stays open, so only actors without drivers share a thread.
  */
-import { parentPort } from 'node:worker_threads'
+import { parentPort, workerData } from 'node:worker_threads'
 import { defined } from '../../base/assert.js'
 import { runEntry } from './bundle.js'
 import { becomeCarrier, type FromCarrier, type Play, type Seat, type ToCarrier } from './carrier.js'
+import { nameThread } from './thread-name.js'
 
 const port = defined(parentPort, 'a carrier runs in a worker')
+nameThread(workerData)
 const post = (message: FromCarrier) => port.postMessage(message)
 const plays = new Map<string, Promise<Play>>()
 const seats = new Map<number, Seat>()

@@ -11,6 +11,7 @@ import { CodedError } from '../../base/errors.js'
 import type { ActorHealth } from '../actor.js'
 import type { DeadLetterReport } from '../dead-letters.js'
 import type { FaultSpec } from '../faults.js'
+import type { ClockOffset } from '../offset-clock.js'
 
 /** What a thread can be told. An allow-list: nothing else of the thread can be reached. */
 export interface Control {
@@ -21,6 +22,7 @@ export interface Control {
   metrics(): string
   fault(spec: FaultSpec): void
   heal(id: string): number
+  setClockOffset(offset: ClockOffset): void
 }
 
 /** Serves the control plane in a thread. */
@@ -34,6 +36,7 @@ export function serveControl(port: MessagePort, control: Control): void {
     metrics: () => control.metrics(),
     fault: (spec: FaultSpec) => control.fault(spec),
     heal: (id: string) => control.heal(id),
+    setClockOffset: (offset: ClockOffset) => control.setClockOffset(offset),
   })
   expose(facade, nodeEndpoint(port))
 }
@@ -47,6 +50,7 @@ export interface ControlClient {
   /** Resolves when it is in force, or when the thread does not answer any more because of it. */
   fault(spec: FaultSpec): Promise<void>
   heal(id: string): Promise<number>
+  setClockOffset(offset: ClockOffset): Promise<void>
   release(): void
 }
 
@@ -82,6 +86,7 @@ export function connectControl(port: MessagePort, name: string, exit: Promise<un
     metrics: () => within(remote.metrics()),
     fault: (spec) => within(remote.fault(spec)),
     heal: (id) => within(remote.heal(id)),
+    setClockOffset: (offset) => within(remote.setClockOffset(offset)),
     release: () => port.close(),
   }
 }

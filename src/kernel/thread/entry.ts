@@ -18,7 +18,7 @@ import { currentCarrier, type Play, type Seat } from './carrier.js'
 import { serveControl } from './control.js'
 import { createHurt } from './hurt.js'
 import type { FromThread, ThreadStart, ToThread } from './messages.js'
-import { createSystemClock, defer } from './platform.js'
+import { createSystemClock, defer, unrecordedSlots } from './platform.js'
 import { createPortLink } from './port-link.js'
 import { nameThread } from './thread-name.js'
 import { createTraceStream, type TraceStream } from './trace-stream.js'
@@ -45,6 +45,7 @@ async function playActor<P extends Protocol, Config, Ports>(
   post({ type: 'loaded' })
   const connecting = new Map<number, { resolve: (link: Link) => void; reject: (error: unknown) => void; name: string }>()
   let requests = 0
+  let { clockOffset } = start
   let actor: RunningActor | undefined
   const early: ToThread[] = []
   const traces = createTraceStream(address.name, (batch) => post({ type: 'trace', batch }))
@@ -88,6 +89,8 @@ async function playActor<P extends Protocol, Config, Ports>(
     hurt: createHurt(start.heartbeat, () => leave(1)),
     faultHit: (id, count) => post({ type: 'fault-hit', id, count }),
     finished: () => post({ type: 'finish' }),
+    supervise: (request) => post({ type: 'supervise', request }),
+    tracing: { unrecordedSlots, ringEvents: seat.solo ? 512 : 32 },
     waiting: (waits) => post({ type: 'waiting', waits }),
     inHand: (message) => showInHand(start.heartbeat, message),
     connect: (peer) =>
@@ -127,6 +130,10 @@ async function playActor<P extends Protocol, Config, Ports>(
     metrics: () => actor?.metrics() ?? '',
     fault: (spec) => actor?.fault(spec),
     heal: (id) => actor?.heal(id) ?? 0,
+    setClockOffset(offset) {
+      clockOffset = offset
+      actor?.setClockOffset(offset)
+    },
   })
 
   try {
@@ -141,6 +148,7 @@ async function playActor<P extends Protocol, Config, Ports>(
       poison: start.poison,
       started: (running) => {
         actor = running
+        running.setClockOffset(clockOffset)
         traces.attach(running)
         for (const message of early.splice(0)) receive(message)
       },

@@ -11,7 +11,7 @@ import type { Link } from '../link.js'
 import type { Protocol } from '../protocol.js'
 import type { ReportedWait } from '../wait-graph.js'
 import type { ToThread } from './messages.js'
-import { createSystemClock, defer } from './platform.js'
+import { createSystemClock, defer, unrecordedSlots } from './platform.js'
 import { createPortLink } from './port-link.js'
 import { createTraceStream, type RecordingOrder, type TraceBatch } from './trace-stream.js'
 
@@ -19,12 +19,14 @@ import { createTraceStream, type RecordingOrder, type TraceBatch } from './trace
 export interface Member {
   readonly address: Address
   readonly isReady: boolean
+  /** See StartSpec.leaf. */
+  readonly isLeaf?: boolean
   post(message: ToThread, transfer?: MessagePort[]): void
 }
 
 /** What a member may ask of its host. */
 export interface HostDirectory {
-  running(): Address[]
+  running(forLeaf?: boolean): Address[]
   connect(from: Member, request: number, address: Address): void
   /** What to record from the first message on. */
   recording(): RecordingOrder | undefined
@@ -92,6 +94,7 @@ export async function joinAsGuest<P extends Protocol>(
       clock: createSystemClock({ unref: true }),
       random: createRandom(seed),
       defer,
+      tracing: { unrecordedSlots },
       log: (record) => onLog?.(record),
       waiting: (waits) => directory.waiting(guest, waits),
       failed: (error) => {

@@ -11,11 +11,12 @@ import type { LogRecord } from '../../base/log.js'
 import type { Address } from '../address.js'
 import { sameAddress } from '../address.js'
 import type { Behaviour } from '../behaviour.js'
-import type { MonitorEvent } from '../context.js'
+import type { MonitorEvent, SupervisorRequest } from '../context.js'
 import { createFaultTable, type FaultTable } from '../fault-table.js'
 import type { FaultSpec } from '../faults.js'
 import { type ExitReason, type FaultHost, finishMs, type Host, type Incarnation, type StartSpec } from '../host.js'
 import type { HostInsight } from '../host-insight.js'
+import { type ClockHost, type ClockOffset, type ClockOffsets, createClockOffsets } from '../offset-clock.js'
 import { createOversight, type Oversight, type OversightOptions } from '../oversight.js'
 import type { Protocol } from '../protocol.js'
 import type { ReportedWait } from '../wait-graph.js'
@@ -47,7 +48,7 @@ export interface ThreadHostOptions {
   readonly oversight?: OversightOptions
 }
 
-export interface ThreadHost extends Host, HostInsight, FaultHost {
+export interface ThreadHost extends Host, HostInsight, FaultHost, ClockHost {
   /**
    * Makes the calling thread itself an actor of this name, beside the threads: for composition roots and tests that
    * want to speak to actors. It is nobody's child: leave() ends it.
@@ -83,13 +84,18 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
     () => members.values(),
     (name) => slots.get(name) ?? -1,
   )
+  const clocks = createClockOffsets(() => threads.values())
+  const peersOf = (isLeaf: boolean): Member[] => [...members.values()].filter((member) => !(isLeaf && member.isLeaf))
   const directory = {
     recording: () => intake.order,
     trace: intake.batch,
     waiting: (from: Member, waits: readonly ReportedWait[]) => oversight.waiting(from.address, waits),
-    running: (): Address[] => [...members.values()].filter((member) => member.isReady).map((member) => member.address),
-    announce(event: MonitorEvent) {
-      for (const member of members.values()) if (!sameAddress(member.address, event.address)) member.post({ type: 'directory', event })
+    running: (forLeaf = false): Address[] =>
+      peersOf(forLeaf)
+        .filter((member) => member.isReady)
+        .map((member) => member.address),
+    announce(event: MonitorEvent, ofLeaf = false) {
+      for (const member of peersOf(ofLeaf)) if (!sameAddress(member.address, event.address)) member.post({ type: 'directory', event })
     },
     connect(from: Member, request: number, address: Address) {
       const peer = members.get(address.name)
@@ -119,9 +125,20 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
     return { address: { role, name, incarnation }, slot }
   }
   return {
-    start(spec) {
+    start(spec, onRequest) {
       const { address, slot } = register(spec.role, spec.name)
-      const thread = new Thread(spec, address, slot, { options, watchdog, launcher, vessels, directory, faults, oversight, intake })
+      const thread = new Thread(spec, address, slot, {
+        options,
+        watchdog,
+        launcher,
+        vessels,
+        directory,
+        faults,
+        oversight,
+        intake,
+        clocks,
+        onRequest,
+      })
       threads.set(spec.name, thread)
       members.set(spec.name, thread)
       return thread
@@ -145,6 +162,7 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
         },
       }
     },
+    advanceClock: clocks.advanceClock,
     record: (options) => intake.begin(options),
     fault: (name, spec) => faults.fault(name, spec),
     heal: (name, id) => faults.heal(name, id),
@@ -174,8 +192,10 @@ interface Surroundings {
   readonly faults: FaultTable
   readonly oversight: Oversight
   readonly intake: TraceIntake
+  readonly clocks: ClockOffsets
+  readonly onRequest: ((request: SupervisorRequest) => void) | undefined
   readonly directory: HostDirectory & {
-    announce(event: MonitorEvent): void
+    announce(event: MonitorEvent, ofLeaf: boolean): void
     /** Resolves when the last incarnation's thread is gone; undefined when it is. */
     leaving(name: string): Promise<void> | undefined
     ended(thread: Thread): void
@@ -194,6 +214,7 @@ class Thread implements Incarnation, Member {
   readonly exit: Promise<ExitReason>
   /** Resolves when the thread has let go of all it held: up to 15 ms after the actor's death, which is when its port closes. */
   readonly gone: Promise<void>
+  readonly isLeaf: boolean
   isReady = false
   #vessel: Vessel | undefined
   readonly #port: MessagePort
@@ -214,6 +235,7 @@ class Thread implements Incarnation, Member {
 
   constructor(spec: StartSpec, address: Address, slot: number, around: Surroundings) {
     this.address = address
+    this.isLeaf = spec.leaf ?? false
     this.#around = around
     const host = new MessageChannel()
     const control = new MessageChannel()
@@ -227,7 +249,8 @@ class Thread implements Incarnation, Member {
       host: host.port2,
       heartbeat: this.#signs,
       heartbeatPeriodMs: spec.placement?.type === 'process' ? processHeartbeatMs : around.watchdog.periodMs,
-      running: directory.running(),
+      running: directory.running(this.isLeaf),
+      clockOffset: around.clocks.of(address),
       faults: around.faults.of(address.name),
       poison: around.oversight.brief(address.name),
       ...(around.intake.order ? { recording: around.intake.order } : {}),
@@ -256,6 +279,8 @@ class Thread implements Incarnation, Member {
         if (this.#reason) return loaded()
         this.#loaded = loaded
         this.#launch(spec, start)
+        // A shared thread loads its code once, and starts its actors one after another by itself.
+        if (spec.placement?.type === 'shared') queueMicrotask(loaded)
       })
     // Its predecessor may still write to a file or hold a socket.
     const predecessor = directory.leaving(address.name)
@@ -288,7 +313,7 @@ class Thread implements Incarnation, Member {
       case 'ready':
         this.isReady = true
         this.#around.intake.life(this.address, 'ready')
-        this.#around.directory.announce({ type: 'up', address: this.address })
+        this.#around.directory.announce({ type: 'up', address: this.address }, this.isLeaf)
         return this.#resolveReady()
       case 'failed': {
         const { code, message: text } = message.error
@@ -301,6 +326,8 @@ class Thread implements Incarnation, Member {
         return this.#around.directory.connect(this, message.request, message.address)
       case 'finish':
         return void this.stop(finishMs)
+      case 'supervise':
+        return this.#around.onRequest?.(message.request)
       case 'waiting':
         return this.#around.directory.waiting(this, message.waits)
       case 'trace':
@@ -348,7 +375,7 @@ class Thread implements Incarnation, Member {
     const reason = culprit ? { ...decided, culprit } : decided
     this.#around.oversight.ended(this.address, reason)
     this.#around.intake.ended(this.address, reason)
-    this.#around.directory.announce({ type: 'down', address: this.address, reason: reason.message })
+    this.#around.directory.announce({ type: 'down', address: this.address, reason: reason.message }, this.isLeaf)
     this.#port.close()
     this.#control.release()
     return reason
@@ -414,6 +441,9 @@ class Thread implements Incarnation, Member {
   heal(id: string) {
     this.#around.intake.fault(this.address, `over: ${id}`)
     return this.#control.heal(id)
+  }
+  setClockOffset(offset: ClockOffset) {
+    return this.#control.setClockOffset(offset)
   }
   health() {
     return this.#control.health()

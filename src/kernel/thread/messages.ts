@@ -6,8 +6,9 @@ import type { MessagePort } from 'node:worker_threads'
 import type { WireError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import type { Address } from '../address.js'
-import type { MonitorEvent } from '../context.js'
+import type { MonitorEvent, SupervisorRequest } from '../context.js'
 import type { FaultSpec } from '../faults.js'
+import type { ClockOffset } from '../offset-clock.js'
 import type { Culprit, PoisonBrief } from '../poison.js'
 import type { TraceEvent } from '../tracer.js'
 import type { ReportedWait } from '../wait-graph.js'
@@ -28,6 +29,7 @@ export interface ThreadStart {
   readonly running: readonly Address[]
   /** Faults in force from the first moment on. */
   readonly faults: readonly FaultSpec[]
+  readonly clockOffset: ClockOffset
   readonly poison: PoisonBrief
   /** What to record from the first message on. */
   readonly recording?: RecordingOrder
@@ -57,6 +59,7 @@ export type FromThread =
   | { readonly type: 'dead' }
   /** The actor has done its work and asks to be stopped. */
   | { readonly type: 'finish' }
+  | { readonly type: 'supervise'; readonly request: SupervisorRequest }
   | { readonly type: 'waiting'; readonly waits: readonly ReportedWait[] }
   | { readonly type: 'connect'; readonly request: number; readonly address: Address }
   | { readonly type: 'log'; readonly record: LogRecord }

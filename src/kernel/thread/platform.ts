@@ -54,3 +54,6 @@ export function nextTurn(run: () => void): void {
   if (ordered > 0) return
   for (; ordered < turnsAhead; ordered++) setImmediate(turn)
 }
+
+/** Enough for every actor of a default cluster. With a thousand nodes, a whole vector clock would outweigh most messages. */
+export const unrecordedSlots = 64

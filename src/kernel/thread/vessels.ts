@@ -45,7 +45,7 @@ export function createVessels({ entryOf, heapMiBDefault, spares: wanted = {} }: 
   let isClosed = false
 
   const carrier = (name: string, heapMiB: number) =>
-    new Worker(carrierEntry, { name, ...clean(), resourceLimits: { maxOldGenerationSizeMb: heapMiB } })
+    new Worker(carrierEntry, { name, workerData: name, ...clean(), resourceLimits: { maxOldGenerationSizeMb: heapMiB } })
 
   const forget = (name: string, thread: SharedThread) => {
     if (shared.get(name) === thread) shared.delete(name)

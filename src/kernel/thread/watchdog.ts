@@ -16,7 +16,7 @@ export interface WatchdogOptions {
    * Default: 5,000, and 500 during an injected hang.
    */
   readonly hangMs?: number | undefined
-  /** MiB outside the heap that a thread may hold for five watchdog periods before it is ended. Default 2,048; 0 is unlimited. */
+  /** MiB outside the heap that a thread may hold for five watchdog periods before it is ended. Default 4,096; 0 is unlimited. */
   readonly externalMiBMax?: number
 }
 
@@ -76,7 +76,7 @@ class WatchedLoop {
   }
 }
 
-export function createWatchdog({ hangMs, externalMiBMax = 2_048 }: WatchdogOptions): Watchdog {
+export function createWatchdog({ hangMs, externalMiBMax = 4_096 }: WatchdogOptions): Watchdog {
   const loops = new Map<Worker | Incarnation, WatchedLoop>()
   const loopOf = new Map<Incarnation, WatchedLoop>()
   const limitMs = hangMs ?? hangMsDefault

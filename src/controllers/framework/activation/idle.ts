@@ -1,0 +1,81 @@
+/** A controller's side of going dormant: it tells the activator whether it has any work left. */
+import { type Clock, sleep, type Timer } from '../../../base/clock.js'
+import type { Informer } from '../../../client/informer.js'
+import type { ApiObject } from '../../../client/resources.js'
+import type { Context } from '../../../kernel/context.js'
+import type { Protocol } from '../../../kernel/protocol.js'
+
+export interface ControllerProtocol extends Protocol {
+  calls: {
+    /** True if the controller has seen everything written before this call, and has no work and no pending timer. */
+    idle: { params: Record<string, never>; result: boolean }
+  }
+}
+
+/** Time after the last reconcile in which its Events are sent. */
+const quietMs = 1_000
+const pollMs = 50
+
+export class IdleTracker {
+  readonly informers: Informer<ApiObject>[] = []
+  /** The clock that the controller must use, so that its timers count as work. */
+  readonly clock: Clock
+  readonly #context: Context
+  #pending = 0
+  #lastWorkAt = Number.NEGATIVE_INFINITY
+
+  constructor(context: Context) {
+    this.#context = context
+    const { clock } = context
+    this.clock = {
+      now: () => clock.now(),
+      monotonic: () => clock.monotonic(),
+      after: (delayMs, run) =>
+        this.#timer((done) =>
+          clock.after(delayMs, () => {
+            done()
+            run()
+          }),
+        ),
+      every: (periodMs, run) => this.#timer(() => clock.every(periodMs, run)),
+    }
+  }
+
+  /** Counts as work until the returned function is called. */
+  begin(): () => void {
+    let isDone = false
+    this.#pending++
+    return () => {
+      if (isDone) return
+      isDone = true
+      this.#pending--
+      this.#lastWorkAt = this.#context.clock.monotonic()
+    }
+  }
+
+  #timer(set: (done: () => void) => Timer): Timer {
+    const done = this.begin()
+    const timer = set(done)
+    return {
+      cancel() {
+        done()
+        timer.cancel()
+      },
+    }
+  }
+
+  #isQuiet(): boolean {
+    const { clock, faults } = this.#context
+    return this.#pending === 0 && clock.monotonic() - this.#lastWorkAt >= quietMs && !faults?.any?.()
+  }
+
+  /** An empty queue proves nothing while a watch lags, so every informer lists again first. Lists are linearizable. */
+  async isIdle(signal: AbortSignal): Promise<boolean> {
+    if (!this.#isQuiet()) return false
+    const asked = this.informers.map((informer) => ({ informer, lists: informer.progress().listsAsked }))
+    for (const informer of this.informers) informer.refresh()
+    do await sleep(this.#context.clock, pollMs)
+    while (!signal.aborted && asked.some(({ informer, lists }) => informer.progress().listSeen <= lists))
+    return !signal.aborted && this.#isQuiet()
+  }
+}
