@@ -11,7 +11,7 @@ import type { BackupOptions } from './backup-options.js'
 export interface ClusterOptions extends ComponentArguments {
   /** Name of the cluster and of its kubeconfig context (`troupe-<name>`). Default 'troupe'. A DNS label. */
   readonly name?: string
-  /** Nodes, named node-1, node-2, ... Default 3; at most 250. */
+  /** Nodes, named node-1, node-2, ... Default 3; at most 250, or 2,000 with the 'sim' runtime. */
   readonly nodes?: number
   /** What containers are: processes of this machine, simulated, or 'auto': processes. Default 'process'. */
   readonly runtime?: 'process' | 'sim' | 'auto'

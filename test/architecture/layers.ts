@@ -56,7 +56,11 @@ export const layers: Readonly<Record<string, Layer>> = {
     // The runtime server is a process of the cluster's, like its threads; its launcher is all the cluster knows of it.
     // Whether an etcd of one's own answers is found out before anything is started that needs it.
     // The controllers' triggers are data that decides which of them start dormant.
-    also: ['^src/controllers/framework/activation/triggers[.]ts$', '^src/node/runtime/drivers/(keep-server|process/launch|oci/(launch|probe))[.]ts$', '^src/etcd/drivers/client[.]ts$'],
+    also: [
+      '^src/controllers/framework/activation/triggers[.]ts$',
+      '^src/node/runtime/drivers/(keep-server|process/launch|oci/(launch|probe))[.]ts$',
+      '^src/etcd/drivers/client[.]ts$',
+    ],
   },
   sim: {
     may: ['base', 'telemetry', 'kernel', 'api', 'client', 'chaos', 'trace'],

@@ -26,7 +26,11 @@ export function addUp(program: Command, run: Run): void {
     .option('--kube-scheduler-arg <name=value>', 'Set a kube-scheduler flag (repeatable)', collected, [])
     .option('--kubelet-arg <name=value>', 'Set a kubelet flag on all nodes (repeatable)', collected, [])
     .option('--kube-proxy-arg <name=value>', 'Set a kube-proxy flag on all nodes (repeatable)', collected, [])
-    .option('--shared-threads <actors>', 'Actor names or roles that share threads to save memory, separated by commas; "" for none', (text) => text.split(',').filter(Boolean))
+    .option(
+      '--shared-threads <actors>',
+      'Actor names or roles that share threads to save memory, separated by commas; "" for none',
+      (text) => text.split(',').filter(Boolean),
+    )
     .option(
       '--disable <actors>',
       'Components to leave out, separated by commas: scheduler, kubelet, proxy, dns, controllers, or controller names',
