@@ -18,21 +18,23 @@ import type { Behaviour, Instance } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
 import type { Forwarder } from '../network/forwarder.js'
 import { addressAt, createAddressPool, parseCidr } from '../network/ipam.js'
-import type { Runtime, RuntimeState } from '../runtime/runtime.js'
-import { judgePod, judgeResize, type Rejection } from './admission.js'
+import type { Runtime, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { type KubeletConfig, reservedAddresses } from './config.js'
 import { ConfigError } from './environment.js'
+import { createEvictionManager } from './eviction.js'
 import { createHostPorts } from './host-ports.js'
 import { createHttpApi } from './http-api.js'
 import { mutated } from './mutants.js'
 import { keepNodeRegistered } from './node-registration.js'
+import { nodeReference } from './node-status.js'
 import { createObjectCache } from './object-cache.js'
 import type { KubeletParts } from './pod-actions.js'
 import { type CreatePodKey, createPodCertificates } from './pod-certificates.js'
-import { createPodWorker, type PodWorker } from './pod-worker.js'
+import { PodManager } from './pod-manager.js'
+import { isStaticPod } from './pod-state.js'
 import type { Prober } from './probes.js'
 import type { KubeletProtocol } from './protocol.js'
-import { allocatedPod } from './resize.js'
+import { createStaticPods, type ReadManifests, type StaticPods } from './static-pods.js'
 import { kubeletStreams } from './streams.js'
 import { createTokenSource } from './tokens.js'
 import type { Volumes } from './volumes.js'
@@ -46,12 +48,18 @@ export interface KubeletPorts {
   forwarder(config: KubeletConfig, context: Context): Forwarder
   /** Makes keys for podCertificate volumes; absent: there are none of these. */
   readonly createPodKey?: CreatePodKey
+  /** Absent: there are no static pods. */
+  readonly readManifests?: ReadManifests
   /** How it reaches the API; default: messages to the actor 'apiserver'. */
   transport?(config: KubeletConfig, context: Context): Transport
 }
 
 const volumeRefreshMs = 10_000
 const housekeepingMs = 5_000
+/** A simulated runtime loses no events and has no files, and a cluster may have thousands of such nodes. */
+const simulatedPeriodMs = 60_000
+const evictionMs = 10_000
+const staticPodsMs = 2_000
 
 export const kubeletActor: Behaviour<KubeletProtocol, KubeletConfig, KubeletPorts> = {
   role: 'kubelet',
@@ -64,7 +72,7 @@ export const kubeletActor: Behaviour<KubeletProtocol, KubeletConfig, KubeletPort
       prober: ports.prober(config, context),
       createPodKey: ports.createPodKey ?? noKeys,
     }
-    return begin(context, config, transport, given, ports.forwarder(config, context))
+    return begin(context, config, transport, given, ports.forwarder(config, context), ports.readManifests)
   },
 }
 
@@ -74,16 +82,27 @@ function begin(
   transport: Transport,
   { createPodKey, ...given }: Pick<KubeletParts, 'runtime' | 'volumes' | 'prober'> & Required<Pick<KubeletPorts, 'createPodKey'>>,
   forwarder: Forwarder,
+  readManifests: ReadManifests | undefined,
 ): Instance<KubeletProtocol> {
   const { clock } = context
   const client = createClient({ transport, clock, userAgent: 'kubelet' })
   const range = parseCidr(config.podCidr)
   const nodeIp = config.nodeIp ?? addressAt(range, 1)
-  const registration = keepNodeRegistered({ context, client, runtime: given.runtime, config, nodeIp })
-  const serviceInformer = createInformer<Service>(context, client, services)
+  const recorder = createEventRecorder({ context, client, component: 'kubelet', host: config.node })
+  const registration = keepNodeRegistered({
+    context,
+    client,
+    recorder,
+    runtime: given.runtime,
+    config,
+    nodeIp,
+    pressure: () => eviction.pressure(),
+  })
+  const isSimulated = config.runtime === 'sim'
+  // Services only feed environment variables, which simulated containers never read.
+  const serviceInformer = isSimulated ? undefined : createInformer<Service>(context, client, services)
   const podInformer = createInformer<Pod>(context, client, pods, { select: { fieldSelector: `spec.nodeName=${config.node}` } })
   const pool = createAddressPool(range, reservedAddresses)
-  const recorder = createEventRecorder({ context, client, component: 'kubelet', host: config.node })
   const objects = createObjectCache(client, clock)
   const parts: KubeletParts = {
     context,
@@ -97,136 +116,71 @@ function begin(
     tokens: createTokenSource(client, clock),
     certificates: createPodCertificates({ context, client, objects, recorder, node: registration.node, createKey: createPodKey }),
     addresses: { ...pool, ...(mutated(config.mutants, 'addresses-forgotten') ? { take: () => {} } : {}) },
-    async judgeResize({ pod }) {
-      const { resizes } = await given.runtime.info()
-      if (resizes) return judgeResize(pod, podsBeside(pod.metadata.uid), parts.node())
-      return { reason: 'Infeasible', message: 'In-place pod resize is not supported on this node' }
-    },
+    judgeResize: async (state) => manager?.admitResize(state),
+    runtimeInfo: async () => registration.runtimeInfo() ?? given.runtime.info(),
+    apiPod: (pod) => staticPods?.mirrorOf(pod.metadata.uid ?? '') ?? pod,
     node: registration.node,
-    services: () => serviceInformer.cache.list(),
+    services: () => serviceInformer?.cache.list() ?? [],
   }
-  const workers = new Map<string, PodWorker>()
-  /** Pods that ask for labels which the node did not have when it was last seen, by uid: it is looked at again before they are judged. */
-  const doubted = new Map<string, Pod>()
+  const eviction = createEvictionManager(parts)
+  // Both exist once the runtime has been listed.
+  let manager: PodManager | undefined
+  let staticPods: StaticPods | undefined
+  const workers = () => [...(manager?.workers.values() ?? [])]
 
   // First of all: a runtime that comes up later than its kubelet makes the node ready at that moment.
   given.runtime.watch((event) => {
-    if (event.type === 'container') return observe(event.container)
+    if (event.type === 'container') return manager?.workers.get(event.container.podUid)?.observe(event.container)
     registration.refresh()
-    if (event.type === 'up') void relist()
+    if (event.type === 'up') void attempt(context, 'relist', relist)
   })
-  context.spawn('services', () => serviceInformer.run())
+  if (serviceInformer) context.spawn('services', () => serviceInformer.run())
   context.spawn('kubelet', async () => {
     await registration.registered
-    parts.recorder.event({ kind: 'Node', apiVersion: 'v1', name: config.node, uid: config.node }, 'Normal', 'Starting', 'Starting kubelet.')
-    const found = await untilListed(context, given.runtime)
-    await settled(serviceInformer.synced(), context)
-    podInformer.addHandler({
-      add: (pod) => take(pod, found),
-      update: (_, pod) =>
-        workers.get(pod.metadata.uid ?? '') ? workers.get(pod.metadata.uid ?? '')?.dispatch({ type: 'spec', pod }) : take(pod, found),
-      delete({ metadata: { uid = '' } }) {
-        doubted.delete(uid)
-        workers.get(uid)?.dispatch({ type: 'gone' })
-      },
+    recorder.event(nodeReference(config), 'Normal', 'Starting', 'Starting kubelet.')
+    manager = new PodManager({
+      parts,
+      ...(await untilListed(context, given.runtime)),
+      admit: eviction.admit,
+      rereadNode: registration.reread,
     })
+    staticPods = createStaticPods(parts, manager, readManifests)
+    if (serviceInformer) await settled(serviceInformer.synced(), context)
+    const update = (pod: Pod) => (isStaticPod(pod) ? staticPods?.observe(pod) : manager?.update(pod))
+    podInformer.addHandler({ add: update, update: (_, pod) => update(pod), delete: ({ metadata }) => manager?.remove(metadata.uid ?? '') })
     context.spawn('pods', () => podInformer.run())
     await settled(podInformer.synced(), context)
-    context.spawn('housekeeping', housekeeping)
-    context.spawn('volumes', refreshVolumes)
+    // Before housekeeping, which would take the sandboxes of static pods for orphans.
+    const syncStaticPods = async () => staticPods?.synchronize(() => podInformer.cache.list())
+    await attempt(context, 'static pods', syncStaticPods)
+    if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods)
+    repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, async () =>
+      removeOrphans(parts, await relist(), (uid) => Boolean(manager?.workers.has(uid) || staticPods?.has(uid))),
+    )
+    repeat(context, 'volumes', isSimulated ? simulatedPeriodMs : volumeRefreshMs, async () => {
+      for (const worker of workers()) await worker.refreshVolumes()
+    })
+    if (given.runtime.diskUsage || config.evictionHard) repeat(context, 'eviction', evictionMs, () => eviction.synchronize(workers()))
   })
 
-  function take(pod: Pod, found: RuntimeState): void {
-    const uid = pod.metadata.uid ?? ''
-    if (doubted.has(uid)) return void doubted.set(uid, pod)
-    const judged = judge(pod, found)
-    if (judged?.reason !== 'NodeAffinity') return accept(pod, found, judged)
-    doubted.set(uid, pod)
-    context.spawn('node labels', async () => {
-      await registration.reread()
-      const last = doubted.get(uid)
-      if (doubted.delete(uid) && last) accept(last, found, judge(last, found))
-    })
+  async function relist(): Promise<RuntimeState> {
+    // A sandbox created while the list is on its way would look lost.
+    const before = workers().map((worker) => ({ worker, sandboxId: worker.state.sandboxId }))
+    const found = await given.runtime.list()
+    for (const { worker, sandboxId } of before) if (worker.state.sandboxId === sandboxId) worker.reconcile(found)
+    return found
   }
-  /** What the node has besides this pod, with the resources that it gives them. */
-  function podsBeside(uid: string | undefined): Pod[] {
-    const others = [...workers.values()].filter(({ uid: other, state }) => !state.terminal && other !== uid)
-    return others.map(({ state }) => allocatedPod(state))
-  }
-  /** Why a pod that was not begun here is turned away. */
-  function judge(pod: Pod, found: RuntimeState): Rejection | undefined {
-    const { uid, deletionTimestamp } = pod.metadata
-    const isBegun =
-      (pod.status?.phase ?? 'Pending') !== 'Pending' || found.sandboxes.some(({ config, ready }) => ready && config.uid === uid)
-    return isBegun || deletionTimestamp ? undefined : judgePod(pod, podsBeside(uid), parts.node())
-  }
-  function accept(pod: Pod, found: RuntimeState, rejection: Rejection | undefined): void {
-    const uid = pod.metadata.uid ?? ''
-    const worker = createPodWorker({ parts, pod, found, forgotten: () => void workers.delete(uid) })
-    workers.set(uid, worker)
-    worker.dispatch(rejection ? { type: 'rejected', ...rejection } : { type: 'spec', pod })
-  }
-  function observe(container: RuntimeState['containers'][number]): void {
-    workers.get(container.podUid)?.reconcile({ sandboxes: sandboxesOf(container.podUid), containers: [container] })
-  }
-  /** An event says nothing about sandboxes: they are taken to be as they were. */
-  function sandboxesOf(uid: string): RuntimeState['sandboxes'] {
-    const state = workers.get(uid)?.state
-    return state?.sandboxId
-      ? [
-          {
-            id: state.sandboxId,
-            ready: true,
-            createdAt: 0,
-            config: { node: config.node, namespace: '', name: '', uid, attempt: 0, hostname: '', ip: '', hostNetwork: false, labels: {} },
-          },
-        ]
-      : []
-  }
-  async function relist(): Promise<void> {
-    try {
-      const found = await given.runtime.list()
-      for (const worker of workers.values()) worker.reconcile(found)
-    } catch (error) {
-      context.log.debug('runtime not listed', { error: messageOf(error) })
-    }
-  }
-  /** Sandboxes whose pod is not ours any more, and directories of pods long gone. */
-  async function housekeeping(): Promise<void> {
-    while (!context.signal.aborted) {
-      try {
-        const found = await given.runtime.list()
-        // At once: a list that has aged would show what was made since as lost.
-        for (const worker of workers.values()) worker.reconcile(found)
-        for (const {
-          id,
-          config: { uid },
-        } of found.sandboxes)
-          if (!workers.has(uid)) await given.runtime.removeSandbox(id)
-        for (const uid of await given.volumes.list(`${config.directory}/pods`))
-          if (!workers.has(uid)) await given.volumes.remove(`${config.directory}/pods/${uid}`)
-      } catch (error) {
-        context.log.debug('housekeeping failed', { error: messageOf(error) })
-      }
-      await sleep(clock, housekeepingMs, context.signal).catch(() => {})
-    }
-  }
-  async function refreshVolumes(): Promise<void> {
-    while (!context.signal.aborted) {
-      await sleep(clock, volumeRefreshMs, context.signal).catch(() => {})
-      for (const worker of [...workers.values()]) await worker.refreshVolumes()
-    }
-  }
-  const http = createHttpApi({ context, config, runtime: given.runtime, pods: () => podInformer.cache.list() })
+  const http = createHttpApi({
+    context,
+    config,
+    runtime: given.runtime,
+    pods: () => workers().flatMap(({ state }) => (state.gone ? [] : [state.pod])),
+  })
   return {
     calls: { http: ({ path }) => http(path) },
-    streams: kubeletStreams({
-      ...parts,
-      find: (namespace, name) =>
-        [...workers.values()].findLast(({ state: { pod } }) => pod.metadata.name === name && pod.metadata.namespace === namespace),
-    }),
+    streams: kubeletStreams({ ...parts, find: (namespace, name) => manager?.find(namespace, name) }),
     inspect: () =>
-      [...workers.values()].map(({ state }) => ({
+      workers().map(({ state }) => ({
         pod: `${state.pod.metadata.namespace}/${state.pod.metadata.name}`,
         sandbox: state.sandbox,
         ip: state.ip,
@@ -235,22 +189,48 @@ function begin(
         containers: Object.fromEntries(state.containers.map(({ name, phase }) => [name, phase])),
       })),
     async terminate() {
-      for (const worker of workers.values()) worker.stop()
+      for (const worker of workers()) worker.stop()
       given.runtime.close()
       await parts.hostPorts.terminate()
     },
   }
 }
 
+/** Removes the sandboxes and directories of pods that this node no longer has. */
+async function removeOrphans(
+  { runtime, volumes, config }: KubeletParts,
+  found: RuntimeState,
+  isKnown: (uid: string) => boolean,
+): Promise<void> {
+  for (const sandbox of found.sandboxes) if (!isKnown(sandbox.config.uid)) await runtime.removeSandbox(sandbox.id)
+  for (const parent of [`${config.directory}/pods`, `${config.directory}/logs`])
+    for (const name of await volumes.list(parent))
+      if (!isKnown(name.slice(name.lastIndexOf('_') + 1))) await volumes.remove(`${parent}/${name}`)
+}
+
+/** Runs a task now and after each pause, until the actor ends. */
+function repeat(context: Context, task: string, pauseMs: number, run: () => Promise<unknown>): void {
+  context.spawn(task, async () => {
+    while (!context.signal.aborted) {
+      await attempt(context, task, run)
+      await sleep(context.clock, pauseMs, context.signal).catch(() => {})
+    }
+  })
+}
+
+async function attempt({ log }: Context, task: string, run: () => Promise<unknown>): Promise<void> {
+  await run().catch((error: unknown) => log.debug('periodic task failed', { task, error: messageOf(error) }))
+}
+
 const noKeys: CreatePodKey = async () => {
-  throw new ConfigError('this node makes no keys for Pods')
+  throw new ConfigError('this node does not support podCertificate volumes')
 }
 
 /** The runtime's first list, waiting for a runtime that is not there yet. */
-async function untilListed(context: Context, runtime: Runtime): Promise<RuntimeState> {
+async function untilListed(context: Context, runtime: Runtime): Promise<{ info: RuntimeInfo; found: RuntimeState }> {
   for (;;) {
     try {
-      return await runtime.list()
+      return { info: await runtime.info(), found: await runtime.list() }
     } catch {
       await sleep(context.clock, 200, context.signal)
     }

@@ -2,10 +2,13 @@
  * What a kubelet turns away although the scheduler (or nobody) sent it here: resources, ports, node selectors and operating
  * system, in upstream's words (pkg/kubelet/lifecycle/predicate.go). Pure.
  */
+
 import { matchesRequiredNodeAffinity } from '../../api/meta/node-selector.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { safeSysctls } from '../../api/pod-security/baseline.js'
-import type { Container, Node, Pod } from '../../api/types/core-v1.js'
+import type { Node, Pod, Taint } from '../../api/types/core-v1.js'
+import type { PortMapping } from '../runtime/runtime.js'
+import { podRequests } from './pod-resources.js'
 import type { ResizeRefusal } from './pod-state.js'
 
 export interface Rejection {
@@ -14,8 +17,10 @@ export interface Rejection {
 }
 
 /** Why this node does not take the pod beside those it has; undefined: it does. */
-export function judgePod(pod: Pod, others: readonly Pod[], node: Node): Rejection | undefined {
-  const unsafe = pod.spec?.securityContext?.sysctls?.map(({ name }) => sysctlName(name)).find((name) => !safeSysctls.includes(name))
+export function judgePod(pod: Pod, others: readonly Pod[], node: Node, unsafeSysctls: readonly string[] = []): Rejection | undefined {
+  const isAllowed = (name: string) =>
+    safeSysctls.includes(name) || unsafeSysctls.some((each) => (each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : name === each))
+  const unsafe = pod.spec?.securityContext?.sysctls?.map(({ name }) => sysctlName(name)).find((name) => !isAllowed(name))
   if (unsafe !== undefined) return rejection('SysctlForbidden', `forbidden sysctl: "${unsafe}" not allowlisted`)
   const os = pod.spec?.os?.name
   const nodeOs = node.metadata.labels?.['kubernetes.io/os'] ?? 'linux'
@@ -30,6 +35,8 @@ export function judgePod(pod: Pod, others: readonly Pod[], node: Node): Rejectio
     )
   const shortage = shortageOf(pod, others, allocatable)
   if (shortage) return rejection(`OutOf${shortage.name}`, shortage.message)
+  if (node.spec?.taints?.some((taint) => taint.effect === 'NoExecute' && !toleratesTaint(pod, taint)))
+    return rejection('TaintToleration', "Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate")
   const taken = new Set(others.flatMap(hostPorts))
   if (hostPorts(pod).some((port) => conflicts(port, taken)))
     return rejection('NodePorts', "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports")
@@ -81,46 +88,24 @@ function rejection(reason: string, message: string): Rejection {
   return { reason, message: `Pod was rejected: ${message}` }
 }
 
-/** A pod's requests: containers in sum, init containers by their greatest, sidecars with both (resource helpers PodRequests). */
-export function podRequests(pod: Pod): Record<string, Quantity> {
-  const total: Record<string, Quantity> = {}
-  const add = (into: Record<string, Quantity>, from: Record<string, Quantity>) => {
-    for (const [name, quantity] of Object.entries(from)) into[name] = (into[name] ?? Quantity.zero).add(quantity)
-  }
-  const raise = (into: Record<string, Quantity>, from: Record<string, Quantity>) => {
-    for (const [name, quantity] of Object.entries(from)) if (!into[name] || into[name].cmp(quantity) < 0) into[name] = quantity
-  }
-  for (const container of pod.spec?.containers ?? []) add(total, requestsOf(container))
-  const sidecars: Record<string, Quantity> = {}
-  const init: Record<string, Quantity> = {}
-  for (const container of pod.spec?.initContainers ?? []) {
-    const own = requestsOf(container)
-    if (container.restartPolicy === 'Always') {
-      add(total, own)
-      add(sidecars, own)
-      raise(init, sidecars)
-    } else {
-      const beside = { ...own }
-      add(beside, sidecars)
-      raise(init, beside)
-    }
-  }
-  raise(total, init)
-  for (const [name, text] of Object.entries(pod.spec?.resources?.requests ?? {})) total[name] = Quantity.parse(text)
-  for (const [name, text] of Object.entries(pod.spec?.overhead ?? {}))
-    total[name] = (total[name] ?? Quantity.zero).add(Quantity.parse(text))
-  return total
-}
-
-function requestsOf({ resources }: Container): Record<string, Quantity> {
-  return Object.fromEntries(
-    Object.entries({ ...resources?.limits, ...resources?.requests }).map(([name, text]) => [name, Quantity.parse(text)]),
-  )
+/** The host ports of a pod's long-running containers. */
+export function portMappings({ spec }: Pod): PortMapping[] {
+  const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  return [...sidecars, ...(spec?.containers ?? [])]
+    .flatMap(({ ports = [] }) => ports)
+    .flatMap(({ containerPort, hostPort, hostIP = '', protocol = 'TCP' }) =>
+      hostPort ? [{ protocol: protocol as PortMapping['protocol'], containerPort, hostPort, hostIp: hostIP }] : [],
+    )
 }
 
 function hostPorts(pod: Pod): string[] {
-  return (pod.spec?.containers ?? []).flatMap(({ ports = [] }) =>
-    ports.flatMap(({ hostPort, hostIP, protocol }) => (hostPort ? [`${protocol ?? 'TCP'}/${hostPort}/${hostIP || '0.0.0.0'}`] : [])),
+  return portMappings(pod).map(({ protocol, hostPort, hostIp }) => `${protocol}/${hostPort}/${hostIp || '0.0.0.0'}`)
+}
+
+export function toleratesTaint({ spec }: Pod, taint: Taint): boolean {
+  return (spec?.tolerations ?? []).some(
+    ({ key, effect, operator, value = '' }) =>
+      (!key || key === taint.key) && (!effect || effect === taint.effect) && (operator === 'Exists' || value === (taint.value ?? '')),
   )
 }
 

@@ -5,7 +5,7 @@ import type { KubeletMutant } from './mutants.js'
 export interface KubeletConfig {
   /** The node's name. */
   readonly node: string
-  readonly runtime: 'process' | 'sim'
+  readonly runtime: 'oci' | 'process' | 'sim'
   /** Absolute path for this node's volumes and logs; its parent must exist. */
   readonly directory: string
   /** Of the runtime server; runtime 'process' only. */
@@ -25,8 +25,16 @@ export interface KubeletConfig {
   readonly maxPods?: number
   /** Overrides what the runtime says the machine has. */
   readonly capacity?: Readonly<Record<string, string>>
-  /** Where the API server can be reached from pods' point of view; shown in no object. */
+  /** The node's spec.providerID. */
   readonly providerId?: string
+  /** A pod manifest, or a directory of them, to run as static pods. */
+  readonly staticPodPath?: string
+  /** Node-pressure eviction thresholds, each a quantity or a percentage. Default none. */
+  readonly evictionHard?: Readonly<Partial<Record<'memory.available' | 'nodefs.available', string>>>
+  /** Names, or prefixes that end in `*`. */
+  readonly allowedUnsafeSysctls?: readonly string[]
+  /** The longest delay between restarts of a crashing container. Default 300 s. */
+  readonly maxRestartDelayMs?: number
   /** Feature gates that are on though they are off by default. */
   readonly gatesOn?: readonly string[]
   /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */

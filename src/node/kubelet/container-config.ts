@@ -1,24 +1,25 @@
 /** From a container's spec to what the runtime is asked to run: command, environment, mounts and security. */
 
-import { Quantity } from '../../api/meta/quantity.js'
-import type { Container, Pod, ResourceRequirements } from '../../api/types/core-v1.js'
-import { messageOf } from '../../base/errors.js'
+import type { Container, Pod, VolumeMount } from '../../api/types/core-v1.js'
 import { networkEnvironment } from '../network/loopback.js'
-import { parseImage } from '../runtime/images.js'
-import type { ContainerConfig, ContainerResources, ContainerSecurity, Mount, PulledImage } from '../runtime/runtime.js'
+import type { ContainerConfig, ContainerSecurity, Mount, PulledImage, RuntimeInfo, SecurityProfile } from '../runtime/runtime.js'
+import type { KubeletConfig } from './config.js'
 import { ConfigError, type EnvironmentSources, environmentOf, expand } from './environment.js'
-import { formatPod } from './pod-state.js'
-import type { VolumePlace, Volumes } from './volumes.js'
+import { hasFeature } from './pod-fields.js'
+import { bytesOf, runtimeResources, withPodLimits } from './pod-resources.js'
+import { containerSpec, formatPod, type PodState } from './pod-state.js'
+import { qosClassOf } from './status.js'
+import type { VolumePlace } from './volumes.js'
 
 export interface ContainerParts {
   readonly attempt: number
   readonly logPath: string
   /** The pod's volumes by name. */
   readonly places: ReadonlyMap<string, VolumePlace>
-  readonly volumes: Volumes
   readonly sources: EnvironmentSources
-  /** The user the image runs as. */
-  readonly imageUser: PulledImage['user']
+  readonly image: PulledImage
+  readonly config: KubeletConfig
+  readonly info: RuntimeInfo
 }
 
 /** Labels that tie a container to its pod, as upstream's (pkg/kubelet/types/labels.go), and what the pod asks of a simulated runtime. */
@@ -33,22 +34,31 @@ export function containerLabels(pod: Pod, container: string): Record<string, str
 }
 
 /** Throws ConfigError when the spec cannot be carried out. */
-export async function containerConfig(pod: Pod, container: Container, parts: ContainerParts): Promise<ContainerConfig> {
-  const security = securityOf(pod, container)
-  checkNonRoot(pod, container, security, parts.imageUser)
+export async function containerConfig(state: PodState, container: Container, parts: ContainerParts): Promise<ContainerConfig> {
+  const { pod } = state
+  const security = securityOf(pod, container, parts)
+  checkNonRoot(pod, container, security, parts.image.user)
   const declared = await environmentOf(container, parts.sources)
   const given = new Set(declared.map(({ name }) => name))
-  const env = [...declared, ...networkEnvironment(parts.sources.podIp).filter(({ name }) => !given.has(name))]
+  const implicit = parts.config.runtime === 'oci' ? [] : networkEnvironment(parts.sources.podIp)
+  const env = [...declared, ...implicit.filter(({ name }) => !given.has(name))]
   const values = new Map(env.map(({ name, value }) => [name, value]))
   return {
     name: container.name,
     attempt: parts.attempt,
     image: container.image ?? '',
+    imageId: parts.image.id,
     command: (container.command ?? []).map((text) => expand(text, values)),
     args: (container.args ?? []).map((text) => expand(text, values)),
     ...(container.workingDir ? { workingDir: container.workingDir } : {}),
     env,
-    mounts: await mountsOf(container, parts, values),
+    mounts: (container.volumeMounts ?? []).map((mount) => ({
+      ...mountOf(mount, container, parts, values),
+      ...ownershipOf(state, mount.name, parts),
+    })),
+    ...devicesOf(container, parts),
+    ...targetOf(state, container, parts.info),
+    oomScoreAdj: oomScoreAdjust(pod, container, parts.info.memoryBytes),
     logPath: parts.logPath,
     stdin: container.stdin ?? false,
     stdinOnce: container.stdinOnce ?? false,
@@ -56,7 +66,7 @@ export async function containerConfig(pod: Pod, container: Container, parts: Con
     terminationMessagePath: container.terminationMessagePath || '/dev/termination-log',
     terminationMessagePolicy: container.terminationMessagePolicy === 'FallbackToLogsOnError' ? 'FallbackToLogsOnError' : 'File',
     ...(container.lifecycle?.stopSignal ? { stopSignal: container.lifecycle.stopSignal } : {}),
-    ...runtimeResources(container.resources),
+    ...runtimeResources(withPodLimits(container.resources, state.allocated)),
     security,
     runsToCompletion: runsToCompletion(pod, container),
     labels: containerLabels(pod, container.name),
@@ -70,44 +80,87 @@ function runsToCompletion({ metadata, spec }: Pod, { name, restartPolicy }: Cont
   return metadata.ownerReferences?.some(({ kind }) => kind === 'Job') || metadata.annotations?.['helm.sh/hook'] !== undefined
 }
 
-/** What the runtime is to hold a container to. */
-export function runtimeResources(resources: ResourceRequirements | undefined): ContainerResources {
-  const memory = Quantity.tryParse(resources?.limits?.['memory'])
-  const limit = Quantity.tryParse(resources?.limits?.['cpu'])
-  const request = Quantity.tryParse(resources?.requests?.['cpu'])
+function placeOf(volume: string, container: Container, { places }: ContainerParts): VolumePlace {
+  const place = places.get(volume)
+  if (!place) throw new ConfigError(`cannot find volume "${volume}" to mount into container "${container.name}"`)
+  return place
+}
+
+function mountOf(mount: VolumeMount, container: Container, parts: ContainerParts, values: ReadonlyMap<string, string>): Mount {
+  const { mountPath, mountPropagation: propagation, recursiveReadOnly = 'Disabled' } = mount
+  const { hostPath, image, readOnly } = placeOf(mount.name, container, parts)
+  const subPath = subPathOf(mount, values)
+  const propagates = propagation === 'HostToContainer' || propagation === 'Bidirectional'
   return {
-    ...(memory && !memory.isZero() ? { memoryLimitBytes: Number(memory.value()) } : {}),
-    ...(limit && !limit.isZero() ? { cpuLimitMillis: Number(limit.milliValue()) } : {}),
-    ...(request && !request.isZero() ? { cpuRequestMillis: Number(request.milliValue()) } : {}),
+    hostPath,
+    containerPath: mountPath.startsWith('/') ? mountPath : `/${mountPath}`,
+    readOnly: Boolean(readOnly || mount.readOnly),
+    ...(image ? { image: image.name } : {}),
+    ...(subPath ? { subPath } : {}),
+    ...(propagates && hasFeature(parts.info, 'mountPropagation') ? { propagation } : {}),
+    ...(recursiveReadOnly !== 'Disabled' && hasFeature(parts.info, 'recursiveReadOnlyMounts') ? { recursiveReadOnly: true } : {}),
   }
 }
 
-async function mountsOf(container: Container, parts: ContainerParts, values: ReadonlyMap<string, string>): Promise<Mount[]> {
-  const mounts: Mount[] = []
-  for (const { name, mountPath, readOnly, subPath, subPathExpr } of container.volumeMounts ?? []) {
-    const volume = parts.places.get(name)
-    if (volume === undefined) throw new ConfigError(`cannot find volume "${name}" to mount into container "${container.name}"`)
-    const below = subPathExpr ? expand(subPathExpr, values) : subPath
-    if (below !== undefined && /\$\(/.test(subPathExpr ?? '') && /\$\([^)]*\)/.test(below))
-      throw new ConfigError(`failed to expand subPathExpr "${subPathExpr}"`)
-    const { hostPath, inMemory, image } = volume
-    const isInside = inMemory || image !== undefined
-    mounts.push({
-      ...(image ? { image: image.name } : {}),
-      ...(isInside && below ? { subPath: below } : {}),
-      hostPath: below && !isInside ? await parts.volumes.subPath(hostPath, below).catch(refusedSubPath) : hostPath,
-      containerPath: mountPath,
-      readOnly: image !== undefined || (readOnly ?? false),
-    })
+function subPathOf({ subPath, subPathExpr }: VolumeMount, values: ReadonlyMap<string, string>): string | undefined {
+  const missing = [...(subPathExpr ?? '').matchAll(/\$\$|\$\(([^)]*)\)/g)].flatMap(([, name]) => (name && !values.get(name) ? [name] : []))
+  if (missing.length) throw new ConfigError(`missing value for ${missing.join(', ')}`)
+  const path = subPathExpr ? expand(subPathExpr, values) : subPath
+  if (path?.startsWith('/')) throw new ConfigError(`error SubPath \`${path}\` must not be an absolute path`)
+  if (path?.split('/').includes('..')) throw new ConfigError(`unable to provision SubPath \`${path}\`: must not contain '..'`)
+  return path
+}
+
+/** fsGroup is applied once per pod, before the volume's first use. Applying it again would undo the modes that containers have set. */
+function ownershipOf({ pod, containers }: PodState, volume: string, { places, info }: ContainerParts): Pick<Mount, 'ownership'> {
+  const { fsGroup, fsGroupChangePolicy } = pod.spec?.securityContext ?? {}
+  const { managed, generated = false } = places.get(volume) ?? {}
+  if (fsGroup === undefined || !managed || !hasFeature(info, 'users')) return {}
+  const wasUsed = containers.some(({ id, name }) => id && containerSpec(pod, name)?.volumeMounts?.some((mount) => mount.name === volume))
+  if (wasUsed && !generated) return {}
+  return {
+    ownership: { fsGroup, changePolicy: fsGroupChangePolicy === 'OnRootMismatch' ? 'OnRootMismatch' : 'Always', readOnly: generated },
   }
-  return mounts
+}
+
+function devicesOf(container: Container, parts: ContainerParts): Pick<ContainerConfig, 'devices'> {
+  if (!container.volumeDevices || !hasFeature(parts.info, 'blockDevices')) return {}
+  const devices = container.volumeDevices.map(({ name, devicePath }) => {
+    const { hostPath, readOnly = false } = placeOf(name, container, parts)
+    return { hostPath, containerPath: devicePath, readOnly }
+  })
+  return { devices }
+}
+
+function targetOf({ pod, containers }: PodState, { name }: Container, info: RuntimeInfo): Pick<ContainerConfig, 'targetContainerId'> {
+  const target = pod.spec?.ephemeralContainers?.find((each) => each.name === name)?.targetContainerName
+  if (!target || !hasFeature(info, 'sharedProcessNamespace')) return {}
+  const id = containers.find((record) => record.name === target && record.phase === 'running')?.id
+  if (!id) throw new ConfigError(`unable to find target container ${target}`)
+  return { targetContainerId: id }
+}
+
+/** Makes the kernel's OOM killer prefer BestEffort pods, then Burstable ones with small requests (pkg/kubelet/qos). */
+function oomScoreAdjust(pod: Pod, { resources }: Container, capacityBytes: number): number {
+  const qosClass = pod.status?.qosClass ?? qosClassOf(pod)
+  if (qosClass === 'Guaranteed' || pod.spec?.priorityClassName === 'system-node-critical') return -997
+  if (qosClass === 'BestEffort') return 1000
+  return Math.min(Math.max(1000 - Math.floor((1000 * bytesOf(resources?.requests?.['memory'])) / capacityBytes), 3), 999)
+}
+
+function profileOf({ type, localhostProfile }: { type: string; localhostProfile?: string | undefined }, prefix: string): SecurityProfile {
+  if (type === 'Localhost') return { type, localhostRef: prefix + localhostProfile }
+  return { type: type === 'Unconfined' ? type : 'RuntimeDefault' }
 }
 
 /** The container's security context over the pod's. */
-export function securityOf(pod: Pod, container: Container): ContainerSecurity {
+function securityOf(pod: Pod, container: Container, { config, info }: ContainerParts): ContainerSecurity {
   const [of, over] = [pod.spec?.securityContext ?? {}, container.securityContext ?? {}]
   const user = over.runAsUser ?? of.runAsUser
   const group = over.runAsGroup ?? of.runAsGroup
+  const seccomp = over.seccompProfile ?? of.seccompProfile
+  const appArmor = over.appArmorProfile ?? of.appArmorProfile
+  const seLinux = (over.seLinuxOptions ?? of.seLinuxOptions) as ContainerSecurity['seLinux']
   const groups = [...(of.supplementalGroups ?? []), ...(of.fsGroup === undefined ? [] : [of.fsGroup])]
   return {
     ...(user === undefined ? {} : { runAsUser: user }),
@@ -118,6 +171,11 @@ export function securityOf(pod: Pod, container: Container): ContainerSecurity {
     noNewPrivileges: over.allowPrivilegeEscalation === false && !over.privileged,
     addCapabilities: over.capabilities?.add ?? [],
     dropCapabilities: over.capabilities?.drop ?? [],
+    ...(of.supplementalGroupsPolicy === 'Strict' ? { supplementalGroupsPolicy: 'Strict' } : {}),
+    ...(over.procMount === 'Unmasked' ? { procMount: 'Unmasked' } : {}),
+    ...(seccomp ? { seccomp: profileOf(seccomp, `${config.directory}/seccomp/`) } : {}),
+    ...(appArmor && hasFeature(info, 'appArmor') ? { appArmor: profileOf(appArmor, '') } : {}),
+    ...(seLinux && hasFeature(info, 'seLinux') ? { seLinux } : {}),
   }
 }
 
@@ -132,13 +190,4 @@ function checkNonRoot(pod: Pod, container: Container, { runAsUser }: ContainerSe
     throw new ConfigError(
       `container has runAsNonRoot and image has non-numeric user (${imageUser}), cannot verify user is non-root ${where}`,
     )
-}
-
-/** The policy an image is pulled by: Always for :latest or no tag. */
-export function pullPolicy({ image = '', imagePullPolicy }: Pick<Container, 'image' | 'imagePullPolicy'>): string {
-  return imagePullPolicy ?? (parseImage(image)?.tag === 'latest' ? 'Always' : 'IfNotPresent')
-}
-
-function refusedSubPath(error: unknown): never {
-  throw new ConfigError(messageOf(error))
 }

@@ -45,7 +45,7 @@ export function applyToContainer(state: PodState, event: ContainerEvent, now: nu
       record.hookPending = event.hook
       return settleReadiness(state, record)
     case 'container-failed':
-      if (record.phase === 'starting') failedToStart(record, event, now, actions)
+      if (record.phase === 'starting') failedToStart(record, event, now, state.ending ? [] : actions)
       return
     case 'container-exited':
       // Told again of the run before: the runtime lists it until the next one is there.
@@ -71,7 +71,7 @@ export function takeDown(
   { why, restart, graceMs }: { why: string; restart: boolean; graceMs: number },
 ): void {
   record.phase = 'stopping'
-  record.restartAnyway = restart && (state.pod.spec?.restartPolicy !== 'Never' || record.role === 'sidecar')
+  record.restartAnyway = restart && restartPolicyOf(state, record) !== 'Never'
   // A pod that ends stays ready until it is gone: its Service may still need it (KEP-1669).
   if (restart) record.ready = false
   actions.push({ type: 'event', level: 'Normal', reason: 'Killing', message: why, container: record.name })
@@ -113,15 +113,19 @@ function failedToStart(record: ContainerRecord, event: FailedEvent, now: number,
     return
   }
   record.retryAt = now + backoff.syncMs
-  failed(event.reason === 'InvalidImageName' ? 'Error: InvalidImageName' : `Error: ${event.message}`)
+  if (event.reason !== 'InvalidImageName' && event.reason !== 'ErrImageNeverPull') return void failed(`Error: ${event.message}`)
+  const reason = event.reason === 'InvalidImageName' ? 'InspectFailed' : event.reason
+  actions.push({ type: 'event', level: 'Warning', reason, message: event.message, container: record.name })
+  failed(`Error: ${event.reason}`)
 }
 
 function applyProbe(state: PodState, record: ContainerRecord, event: Extract<PodEvent, { type: 'probe' }>, actions: PodAction[]): void {
-  if (record.id !== event.id || record.phase !== 'running') return
+  if (record.id !== event.id) return
   if (event.probe === 'readiness') {
     record.ready = event.healthy && record.started
     return
   }
+  if (record.phase !== 'running' || state.ending) return
   if (event.healthy) {
     if (event.probe !== 'startup') return
     record.started = true
@@ -147,8 +151,8 @@ export function settleReadiness(state: PodState, record: ContainerRecord): void 
 /** Whether policy has this exited container run again. */
 export function willRestart(state: PodState, record: ContainerRecord): boolean {
   if (!record.exit || record.role === 'ephemeral') return false
-  if (record.restartAnyway || record.role === 'sidecar') return true
-  switch (state.pod.spec?.restartPolicy ?? 'Always') {
+  if (record.restartAnyway || record.role === 'sidecar' || ruleAction(state, record) !== undefined) return true
+  switch (restartPolicyOf(state, record)) {
     case 'Never':
       return false
     case 'OnFailure':
@@ -157,6 +161,17 @@ export function willRestart(state: PodState, record: ContainerRecord): boolean {
       // An init container that succeeded is done even where others are restarted for ever.
       return record.role === 'main' || record.exit.code !== 0
   }
+}
+
+function restartPolicyOf({ pod }: PodState, { name }: ContainerRecord): string {
+  return containerSpec(pod, name)?.restartPolicy ?? pod.spec?.restartPolicy ?? 'Always'
+}
+
+/** The action of the first of the container's restartPolicyRules that matches its exit code. */
+export function ruleAction({ pod }: PodState, { name, exit }: ContainerRecord): string | undefined {
+  if (!exit) return undefined
+  const rules = containerSpec(pod, name)?.restartPolicyRules
+  return rules?.find(({ exitCodes }) => exitCodes && (exitCodes.values ?? []).includes(exit.code) === (exitCodes.operator === 'In'))?.action
 }
 
 export function graceOf(state: PodState): number {

@@ -3,8 +3,11 @@
  * (pkg/kubelet/kubelet_pods.go makeEnvironmentVariables, third_party/forked/golang/expansion, pkg/kubelet/envvars). What cannot
  * be resolved is an error whose text becomes the CreateContainerConfigError message.
  */
+
 import { Quantity } from '../../api/meta/quantity.js'
-import type { ConfigMap, Container, EnvVarSource, Pod, Secret, Service } from '../../api/types/core-v1.js'
+import type { ConfigMap, Container, EnvVarSource, FileKeySelector, Pod, Secret, Service } from '../../api/types/core-v1.js'
+import { messageOf } from '../../base/errors.js'
+import { envFileValue } from './env-file.js'
 
 export interface EnvironmentSources {
   readonly pod: Pod
@@ -16,6 +19,8 @@ export interface EnvironmentSources {
   readonly allocatable: Readonly<Record<string, string>>
   configMap(name: string): Promise<ConfigMap | undefined>
   secret(name: string): Promise<Secret | undefined>
+  /** The text of a file in one of the pod's volumes, or null. Absent on simulated nodes, whose volumes hold no files. */
+  readonly volumeFile?: ((volume: string, path: string) => Promise<string | null>) | undefined
 }
 
 /** Thrown when the configuration of a container cannot be resolved; the message is shown to users. */
@@ -76,7 +81,7 @@ async function referenceValue(source: EnvVarSource, container: Container, source
   if (configMapKeyRef) {
     const found = await sources.configMap(configMapKeyRef.name ?? '')
     if (!found) return optional(configMapKeyRef.optional, `configmap "${configMapKeyRef.name}" not found`)
-    const value = found.data?.[configMapKeyRef.key]
+    const value = entryOf(found.data, configMapKeyRef.key)
     return (
       value ??
       optional(configMapKeyRef.optional, `couldn't find key ${configMapKeyRef.key} in ConfigMap ${namespace}/${configMapKeyRef.name}`)
@@ -85,12 +90,28 @@ async function referenceValue(source: EnvVarSource, container: Container, source
   if (secretKeyRef) {
     const found = await sources.secret(secretKeyRef.name ?? '')
     if (!found) return optional(secretKeyRef.optional, `secret "${secretKeyRef.name}" not found`)
-    const value = found.data?.[secretKeyRef.key]
+    const value = entryOf(found.data, secretKeyRef.key)
     return value === undefined
       ? optional(secretKeyRef.optional, `couldn't find key ${secretKeyRef.key} in Secret ${namespace}/${secretKeyRef.name}`)
       : decodeText(value)
   }
-  return ''
+  return source.fileKeyRef ? fileValue(source.fileKeyRef, sources) : ''
+}
+
+async function fileValue(selector: FileKeySelector, { volumeFile }: EnvironmentSources): Promise<string | undefined> {
+  if (!volumeFile) return ''
+  const { volumeName, path, key } = selector
+  const value = await volumeFile(volumeName, path)
+    .then((text) => envFileValue(text ?? '', key))
+    .catch((error: unknown) => {
+      throw new ConfigError(`couldn't parse env file "${path}": ${messageOf(error)}`)
+    })
+  return value || optional(selector.optional, `environment variable key "${key}" not found in file "${path}"`)
+}
+
+/** Users choose these keys, and may choose `constructor`. */
+function entryOf(map: Readonly<Record<string, string>> | undefined, key: string): string | undefined {
+  return map && Object.hasOwn(map, key) ? map[key] : undefined
 }
 
 function optional(isOptional: boolean | undefined, message: string): undefined {
@@ -102,7 +123,7 @@ function optional(isOptional: boolean | undefined, message: string): undefined {
 export function fieldValue(path: string, { pod, podIp, hostIp }: Pick<EnvironmentSources, 'pod' | 'podIp' | 'hostIp'>): string {
   const { metadata, spec } = pod
   const keyed = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path)
-  if (keyed) return metadata[keyed[1] as 'labels' | 'annotations']?.[keyed[2] ?? ''] ?? ''
+  if (keyed) return entryOf(metadata[keyed[1] as 'labels' | 'annotations'], keyed[2] ?? '') ?? ''
   switch (path) {
     case 'metadata.name':
       return metadata.name
@@ -205,7 +226,7 @@ export function serviceEnvironment(
   return result
 }
 
-function decodeText(base64: string): string {
+export function decodeText(base64: string): string {
   return new TextDecoder().decode(decodeBase64(base64))
 }
 

@@ -1,30 +1,35 @@
 /**
- * Keeps the node in the API: registers it and its CSINode, renews its Lease every 10 s, and posts its status when it changes or every five
+ * Keeps the node in the API: registers it and its CSINode, renews its Lease every 10 s, and posts its status when the API's copy differs, or every five
  * minutes (pkg/kubelet/kubelet_node_status.go, component-helpers lease controller).
  */
+
 import { formatMicroTime } from '../../api/meta/time.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
-import type { Node } from '../../api/types/core-v1.js'
+import type { Node, NodeStatus } from '../../api/types/core-v1.js'
 import type { CSINode } from '../../api/types/storage-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
+import type { EventRecorder } from '../../client/events.js'
 import { csiNodes, leases, nodes } from '../../client/resources.js'
 import { isAlreadyExists, isConflict, isNotFound } from '../../client/status-error.js'
 import type { Context } from '../../kernel/context.js'
 import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
-import { newNode, nodeAnnotations, nodeStatus } from './node-status.js'
+import { newNode, nodeAnnotations, nodeReference, nodeStatus, statusPatch } from './node-status.js'
 
 const leaseNamespace = 'kube-node-lease'
 const leaseSeconds = 40
 const renewMs = 10_000
 const statusMs = 10_000
 const reportMs = 300_000
+const maxImages = 50
 
 export interface NodeRegistration {
   /** As last seen or written. */
   node(): Node
+  /** As last reported by the runtime. */
+  runtimeInfo(): RuntimeInfo | undefined
   /** Asks the API for the node now; resolves also when that fails. */
   reread(): Promise<void>
   /** Resolves when the node is in the API with a status. */
@@ -39,6 +44,8 @@ export interface RegistrationParts {
   readonly runtime: Runtime
   readonly config: KubeletConfig
   readonly nodeIp: string
+  readonly recorder: EventRecorder
+  pressure(): readonly string[]
 }
 
 /** Starts the loops; they end with the actor. */
@@ -48,25 +55,26 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   let wake: AbortController = new AbortController()
   let resolve = () => {}
   const registered = new Promise<void>((done) => (resolve = done))
-  const nap = (ms: number) => sleep(context.clock, ms, AbortSignal.any([context.signal, wake.signal])).catch(() => {})
+  let info: RuntimeInfo | undefined
+  const nap = (ms: number) => sleep(context.clock, ms, wake.signal).catch(() => {})
+  context.signal.addEventListener('abort', () => wake.abort(), { once: true })
 
   context.spawn('node status', async () => {
     let reportedAt = Number.NEGATIVE_INFINITY
-    let reported = ''
     let csiNodeOf = ''
     while (!context.signal.aborted) {
-      wake = new AbortController()
+      if (wake.signal.aborted) wake = new AbortController()
       try {
-        const { info, ready } = await inspectRuntime(parts.runtime)
+        const { problem, images, ...seen } = await inspectRuntime(parts.runtime)
+        // A runtime that is down leaves the node's capacity as it was.
+        info = seen.info ?? info
         node = await ensureNode(parts, info)
-        const status = nodeStatus(config, info, nodeIp, node.status, context.clock.now(), ready)
-        const essence = JSON.stringify({
-          ...status,
-          conditions: status.conditions?.map(({ type, status: value, reason, message }) => [type, value, reason, message]),
-        })
-        if (essence !== reported || context.clock.monotonic() - reportedAt >= reportMs || !node.status?.conditions?.length) {
+        const before = node.status
+        const wanted = nodeStatus(config, info, nodeIp, before, context.clock.now(), { problem, images, pressure: parts.pressure() })
+        const status = statusPatch(wanted, before, context.clock.monotonic() - reportedAt >= reportMs)
+        if (status) {
           node = await parts.client.patch(nodes, config.node, 'strategic', { status }, { subresource: 'status' })
-          reported = essence
+          recordTransitions(parts, before, wanted)
           reportedAt = context.clock.monotonic()
         }
         resolve()
@@ -82,7 +90,15 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
       }
     }
   })
-  context.spawn('node lease', () => renewLease(parts, () => node.metadata.uid))
+  context.spawn('node lease', () =>
+    registered.then(() =>
+      renewLease(
+        parts,
+        () => node.metadata.uid ?? '',
+        () => wake.abort(),
+      ),
+    ),
+  )
   async function reread(): Promise<void> {
     try {
       node = await parts.client.get(nodes, config.node)
@@ -90,14 +106,26 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
       context.log.debug('node not read', { error: messageOf(error) })
     }
   }
-  return { node: () => node, reread, registered, refresh: () => wake.abort() }
+  return { node: () => node, runtimeInfo: () => info, reread, registered, refresh: () => wake.abort() }
 }
 
-async function inspectRuntime(runtime: Runtime): Promise<{ info: RuntimeInfo | undefined; ready: { ok: boolean; message: string } }> {
+async function inspectRuntime(runtime: Runtime): Promise<{ info?: RuntimeInfo; images?: NodeStatus['images']; problem?: string }> {
   try {
-    return { info: await runtime.info(), ready: { ok: true, message: '' } }
+    const info = await runtime.info()
+    const images = info.features?.images === true ? await runtime.listImages?.().catch(() => undefined) : undefined
+    const largestFirst = images?.map(({ names, sizeBytes }) => ({ names: [...names], sizeBytes })).sort((a, b) => b.sizeBytes - a.sizeBytes)
+    return { info, images: largestFirst?.slice(0, maxImages) }
   } catch (error) {
-    return { info: undefined, ready: { ok: false, message: `container runtime is down: ${messageOf(error)}` } }
+    return { problem: `container runtime is down: ${messageOf(error)}` }
+  }
+}
+
+/** Records NodeReady, NodeHasDiskPressure and so on for each condition that has changed. */
+function recordTransitions({ recorder, config }: RegistrationParts, before: NodeStatus | undefined, after: NodeStatus): void {
+  for (const { type, status, reason = '' } of after.conditions ?? []) {
+    if (!before?.conditions?.some((each) => each.type === type && each.status !== status)) continue
+    const event = reason.replace('Kubelet', 'Node')
+    recorder.event(nodeReference(config), 'Normal', event, `Node ${config.node} status is now: ${event}`)
   }
 }
 
@@ -142,39 +170,38 @@ async function ensureCsiNode({ client, config }: RegistrationParts, node: Node):
   }
 }
 
-async function renewLease({ context, client, config }: RegistrationParts, uid: () => string | undefined): Promise<void> {
+/** Calls `resumed` after a gap long enough for the node to have been marked unreachable, such as a partition or a laptop's sleep. */
+async function renewLease(parts: RegistrationParts, nodeUid: () => string, resumed: () => void): Promise<void> {
+  const { clock, signal } = parts.context
   let lease: Lease | undefined
-  while (!context.signal.aborted) {
+  let renewedAt = clock.now()
+  while (!signal.aborted) {
     let pauseMs = renewMs
-    const renewTime = formatMicroTime(context.clock.now())
     try {
-      if (lease) {
-        lease = await client.update(leases, {
-          ...lease,
-          spec: { ...lease.spec, holderIdentity: config.node, leaseDurationSeconds: leaseSeconds, renewTime },
-        })
-      } else {
-        lease = await client.get(leases, config.node, { namespace: leaseNamespace }).catch(async (error: unknown) => {
-          if (!isNotFound(error)) throw error
-          const owner = uid()
-          const metadata = {
-            name: config.node,
-            namespace: leaseNamespace,
-            ...(owner ? { ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: config.node, uid: owner }] } : {}),
-          }
-          return client.create(leases, {
-            apiVersion: 'coordination.k8s.io/v1',
-            kind: 'Lease',
-            metadata,
-            spec: { holderIdentity: config.node, leaseDurationSeconds: leaseSeconds, renewTime },
-          })
-        })
-        if (lease?.spec?.renewTime !== renewTime) pauseMs = 0
-      }
+      lease = await writeLease(parts, lease, nodeUid())
+      if (clock.now() - renewedAt > 2 * renewMs) resumed()
+      renewedAt = clock.now()
     } catch (error) {
       lease = undefined
       pauseMs = isConflict(error) ? 10 : 500
     }
-    if (pauseMs) await sleep(context.clock, pauseMs, context.signal).catch(() => {})
+    await sleep(clock, pauseMs, signal).catch(() => {})
   }
+}
+
+async function writeLease({ context, client, config }: RegistrationParts, known: Lease | undefined, uid: string): Promise<Lease> {
+  const name = config.node
+  const current =
+    known ??
+    (await client.get(leases, name, { namespace: leaseNamespace }).catch((error: unknown) => {
+      if (!isNotFound(error)) throw error
+      return undefined
+    }))
+  const lease: Lease = {
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: { ...current?.metadata, name, namespace: leaseNamespace, ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name, uid }] },
+    spec: { ...current?.spec, holderIdentity: name, leaseDurationSeconds: leaseSeconds, renewTime: formatMicroTime(context.clock.now()) },
+  }
+  return current ? client.update(leases, lease) : client.create(leases, lease)
 }

@@ -5,8 +5,30 @@ import { formatTime } from '../../api/meta/time.js'
 import type { Node, NodeCondition, NodeStatus } from '../../api/types/core-v1.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
+import { hasFeature } from './pod-fields.js'
 
 export const kubeletVersion = 'v1.36.0'
+
+/** Features that the scheduler and admission look for before they send a pod or a resize here (KEP-5328). Sorted. */
+const declaredFeatures = [
+  'InPlacePodLevelResourcesVerticalScaling',
+  'InPlacePodVerticalScalingInitContainers',
+  'RestartAllContainersOnContainerExits',
+]
+
+/** What the kubelet has just observed of its node. */
+export interface NodeHealth {
+  /** Why the runtime is unavailable. */
+  readonly problem: string | undefined
+  /** The pressure conditions that are true. */
+  readonly pressure: readonly string[]
+  readonly images: NodeStatus['images']
+}
+
+/** The ObjectReference of a node's events. As upstream, the uid is the name. */
+export function nodeReference({ node }: KubeletConfig) {
+  return { kind: 'Node', apiVersion: 'v1', name: node, uid: node }
+}
 
 /** The object to create. */
 export function newNode(config: KubeletConfig, info: RuntimeInfo | undefined, nodeIp: string): Node {
@@ -52,7 +74,7 @@ export function nodeStatus(
   nodeIp: string,
   previous: NodeStatus | undefined,
   now: number,
-  ready: { readonly ok: boolean; readonly message: string },
+  { problem, pressure, images }: NodeHealth,
 ): NodeStatus {
   const condition = (type: string, status: boolean, reason: string, message: string): NodeCondition => {
     const known = previous?.conditions?.find((each) => each.type === type)
@@ -73,14 +95,22 @@ export function nodeStatus(
       { type: 'Hostname', address: config.node },
     ],
     capacity,
-    allocatable: capacity,
+    // Extended resources that someone has added to the capacity become allocatable.
+    allocatable: { ...previous?.capacity, ...capacity },
+    declaredFeatures,
+    ...(info ? runtimeFeatures(info) : {}),
+    ...(images ? { images } : {}),
     conditions: [
-      condition('MemoryPressure', false, 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
-      condition('DiskPressure', false, 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
+      pressure.includes('MemoryPressure')
+        ? condition('MemoryPressure', true, 'KubeletHasInsufficientMemory', 'kubelet has insufficient memory available')
+        : condition('MemoryPressure', false, 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
+      pressure.includes('DiskPressure')
+        ? condition('DiskPressure', true, 'KubeletHasDiskPressure', 'kubelet has disk pressure')
+        : condition('DiskPressure', false, 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
       condition('PIDPressure', false, 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
-      ready.ok
+      problem === undefined
         ? condition('Ready', true, 'KubeletReady', 'kubelet is posting ready status')
-        : condition('Ready', false, 'KubeletNotReady', ready.message),
+        : condition('Ready', false, 'KubeletNotReady', problem),
     ],
     daemonEndpoints: { kubeletEndpoint: { Port: 10250 } },
     nodeInfo: {
@@ -98,6 +128,37 @@ export function nodeStatus(
   }
 }
 
+function runtimeFeatures(info: RuntimeInfo): Pick<NodeStatus, 'features' | 'runtimeHandlers'> {
+  const features = {
+    recursiveReadOnlyMounts: hasFeature(info, 'recursiveReadOnlyMounts'),
+    userNamespaces: hasFeature(info, 'userNamespaces'),
+  }
+  return {
+    features: { supplementalGroupsPolicy: hasFeature(info, 'users') },
+    runtimeHandlers: ['', ...(info.handlers ?? [])].map((name) => ({ name, features })),
+  }
+}
+
+/** The merge patch that makes the API's status agree with the kubelet's, or undefined if only heartbeat times differ. */
+export function statusPatch(wanted: NodeStatus, current: NodeStatus = {}, force = false): object | undefined {
+  const { conditions = [], addresses = [], ...rest } = wanted
+  const removed = Object.keys(current.allocatable ?? {}).filter((name) => wanted.allocatable?.[name] === undefined)
+  const isCurrent =
+    contains(current, rest) &&
+    addresses.every((address) => current.addresses?.some((each) => contains(each, address))) &&
+    conditions.every(({ lastHeartbeatTime: _, ...condition }) => current.conditions?.some((each) => contains(each, condition)))
+  if (isCurrent && !removed.length && !force) return undefined
+  return { ...wanted, allocatable: { ...wanted.allocatable, ...Object.fromEntries(removed.map((name) => [name, null])) } }
+}
+
+/** Whether `actual` has every value of `wanted`. The API omits empty values. */
+function contains(actual: unknown, wanted: unknown): boolean {
+  if (typeof wanted !== 'object' || wanted === null) return actual === wanted || (!actual && !wanted)
+  const fields = (actual ?? {}) as Record<string, unknown>
+  if (Array.isArray(wanted) && wanted.length !== (fields['length'] ?? 0)) return false
+  return Object.entries(wanted).every(([key, value]) => contains(fields[key], value))
+}
+
 function capacityOf(config: KubeletConfig, info: RuntimeInfo | undefined): Record<string, string> {
   const ki = (bytes: number) => Quantity.of(BigInt(Math.floor(bytes / 1024)) * 1024n, 'BinarySI').toString()
   return {
@@ -105,6 +166,6 @@ function capacityOf(config: KubeletConfig, info: RuntimeInfo | undefined): Recor
     'ephemeral-storage': ki(info?.ephemeralBytes ?? 0),
     memory: ki(info?.memoryBytes ?? 0),
     pods: String(config.maxPods ?? 110),
-    ...config.capacity,
+    ...Object.fromEntries(Object.entries(config.capacity ?? {}).map(([name, text]) => [name, Quantity.parse(text).toString()])),
   }
 }

@@ -11,20 +11,20 @@ const freshMs = 3_000
 const entriesMax = 1_024
 
 export interface ObjectCache {
-  /** The object, at most a few seconds old; undefined when there is none. */
-  get<T extends ApiObject>(resource: ResourceType<T>, namespace: string, name: string): Promise<T | undefined>
+  /** The object, at most a few seconds old; undefined when there is none. `since` is a monotonic time that the read must not precede. */
+  get<T extends ApiObject>(resource: ResourceType<T>, namespace: string, name: string, since?: number): Promise<T | undefined>
   /** All objects of a resource that has few, at most a few seconds old; undefined when it is not served. */
   list<T extends ApiObject>(resource: ResourceType<T>): Promise<readonly T[] | undefined>
 }
 
 export function createObjectCache(client: Client, clock: Clock): ObjectCache {
   const entries = new Map<string, { at: number; answer: Promise<unknown> }>()
-  function once<R>(key: string, ask: () => Promise<R>): Promise<R | undefined> {
+  function once<R>(key: string, ask: () => Promise<R>, since = 0): Promise<R | undefined> {
     const known = entries.get(key)
-    if (known && clock.monotonic() - known.at < freshMs) return known.answer as Promise<R | undefined>
+    if (known && known.at >= since && clock.monotonic() - known.at < freshMs) return known.answer as Promise<R | undefined>
     const answer = ask().catch((error: unknown) => {
-      if (isNotFound(error)) return undefined
       entries.delete(key)
+      if (isNotFound(error)) return undefined
       throw error
     })
     entries.delete(key)
@@ -36,8 +36,8 @@ export function createObjectCache(client: Client, clock: Clock): ObjectCache {
     return answer
   }
   return {
-    get: (resource, namespace, name) =>
-      once(`${resource.resource}/${namespace}/${name}`, () => client.get(resource, name, namespace ? { namespace } : {})),
+    get: (resource, namespace, name, since) =>
+      once(`${resource.resource}/${namespace}/${name}`, () => client.get(resource, name, namespace ? { namespace } : {}), since),
     list: (resource) => once(`${resource.version}/${resource.resource}`, async () => (await client.list(resource)).items),
   }
 }

@@ -1,29 +1,36 @@
-/** The work behind a pod's actions: volumes, sandbox, starting and stopping containers, and removing every trace. */
+/** The work behind a pod's actions: volumes, starting and stopping containers, and removing every trace. */
 
-import type { Node, Pod, Service } from '../../api/types/core-v1.js'
+import type { Container, Node, Pod, Service, Volume } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
-import { clusterTrustBundles, configMaps, persistentVolumeClaims, persistentVolumes, secrets } from '../../client/resources.js'
+import { clusterTrustBundles, configMaps, endpoints, persistentVolumeClaims, persistentVolumes, secrets } from '../../client/resources.js'
 import type { Context } from '../../kernel/context.js'
 import type { AddressPool } from '../network/ipam.js'
-import { hostsFile, podHostname } from '../network/loopback.js'
-import { clusterSearches, formatResolvConf, parseResolvConf, podResolving, wantsClusterDns } from '../network/resolv-conf.js'
-import { parseImage } from '../runtime/images.js'
-import type { PulledImage, Runtime, SandboxConfig } from '../runtime/runtime.js'
-import { sysctlName } from './admission.js'
+import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
-import { containerConfig, containerLabels, pullPolicy } from './container-config.js'
+import { containerConfig } from './container-config.js'
 import { ConfigError, type EnvironmentSources } from './environment.js'
 import type { HostPorts } from './host-ports.js'
+import { ensureImage } from './image-pull.js'
 import type { ObjectCache } from './object-cache.js'
 import type { PodCertificates } from './pod-certificates.js'
-import { containerSpec, type PodAction, type PodEvent, type PodState, podReference, type ResizeRefusal } from './pod-state.js'
+import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
+import {
+  containerReference,
+  containerSpec,
+  type PodAction,
+  type PodEvent,
+  type PodState,
+  podReference,
+  type ResizeRefusal,
+} from './pod-state.js'
 import { type Prober, runHandler } from './probes.js'
-import { allocatedSpec } from './resize.js'
+import { allocatedPod, allocatedSpec } from './resize.js'
+import { widenSandbox } from './resize-actions.js'
 import type { TokenSource } from './tokens.js'
-import { type VolumeContent, type VolumePlace, type VolumeSources, type Volumes, volumeContent } from './volumes.js'
+import { nestedMountPoints, type VolumeContent, type VolumePlace, type VolumeSources, type Volumes, volumeContent } from './volumes.js'
 
 /** What all pods of a kubelet share. */
 export interface KubeletParts {
@@ -42,6 +49,9 @@ export interface KubeletParts {
   readonly nodeIp: string
   /** Why this node does not give a Pod's containers the resources that its spec asks for by now. */
   judgeResize(state: PodState): Promise<ResizeRefusal | undefined>
+  runtimeInfo(): Promise<RuntimeInfo>
+  /** The pod as the API knows it: for a static pod, its mirror pod. */
+  apiPod(pod: Pod): Pod
   node(): Node
   services(): readonly Service[]
 }
@@ -50,6 +60,14 @@ export interface KubeletParts {
 export interface PodGround {
   /** Volumes by name. */
   readonly places: Map<string, VolumePlace>
+  /** Monotonic time of the pod's arrival. It must not get ConfigMaps or Secrets that were cached earlier. */
+  readonly arrivedAt: number
+  /** Whether `state.ip` is reserved in the node's pool. A pod that finished under an earlier kubelet only remembers its address. */
+  holdsAddress: boolean
+  /** Called when the pod begins to terminate, to stop waiting for image pulls. */
+  readonly onEnding: Set<() => void>
+  /** The preStop hook of each container's last run, by container name. A hook runs once, however often the stop is repeated. */
+  readonly preStops: Map<string, { readonly id: string; readonly done: Promise<void> }>
 }
 
 const hookMinimumMs = 2_000
@@ -68,8 +86,9 @@ export function logPath(parts: KubeletParts, state: PodState, container: string,
   return `${logDirectory(parts, state)}/${container}/${attempt}.log`
 }
 
-function sourcesOf(parts: KubeletParts, state: PodState): VolumeSources & EnvironmentSources {
-  const { pod } = state
+function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: PodGround): VolumeSources & EnvironmentSources {
+  const pod = allocatedPod(state)
+  const { readVolumeFile } = parts.runtime
   const namespace = pod.metadata.namespace ?? ''
   return {
     pod,
@@ -77,43 +96,60 @@ function sourcesOf(parts: KubeletParts, state: PodState): VolumeSources & Enviro
     hostIp: parts.nodeIp,
     services: parts.services(),
     masterNamespace: 'default',
-    allocatable: parts.node().status?.allocatable ?? {},
-    configMap: (name) => parts.objects.get(configMaps, namespace, name),
-    secret: (name) => parts.objects.get(secrets, namespace, name),
-    claim: (name) => parts.objects.get(persistentVolumeClaims, namespace, name),
+    allocatable: { ...parts.node().status?.allocatable, ...state.allocated?.limits },
+    volumeFile: readVolumeFile && ((volume, path) => readVolumeFile(places.get(volume)?.hostPath ?? '', path)),
+    // Nearly every pod mounts the root CA, and it hardly ever changes.
+    configMap: (name) => parts.objects.get(configMaps, namespace, name, name === 'kube-root-ca.crt' ? 0 : arrivedAt),
+    secret: (name) => parts.objects.get(secrets, namespace, name, arrivedAt),
+    claim: (name) => parts.objects.get(persistentVolumeClaims, namespace, name, arrivedAt),
     persistentVolume: (name) => parts.objects.get(persistentVolumes, '', name),
     async trustBundles() {
       const inBeta = await parts.objects.list(clusterTrustBundles)
       return inBeta ?? parts.objects.list({ ...clusterTrustBundles, version: 'v1alpha1' })
     },
     podCertificate: (place, projection) => parts.certificates.credentials(pod, place, projection),
-    token: (request) => parts.tokens.token(pod, request),
+    // Nothing could read a simulated pod's token, and signing one is a large part of the pod's cost.
+    token: async (request) => (parts.config.runtime === 'sim' ? '' : parts.tokens.token(pod, request)),
   }
 }
 
-/** Makes or refreshes every volume of the pod. */
-export async function setUpVolumes(parts: KubeletParts, state: PodState, ground: PodGround): Promise<void> {
-  const sources = sourcesOf(parts, state)
-  for (const volume of state.pod.spec?.volumes ?? []) {
+/** Creates or refreshes volumes, by default all. One that fails does not hold up the others. */
+export async function setUpVolumes(
+  parts: KubeletParts,
+  state: PodState,
+  ground: PodGround,
+  volumes: readonly Volume[] = state.pod.spec?.volumes ?? [],
+): Promise<void> {
+  if (!volumes.length) return
+  const sources = sourcesOf(parts, state, ground)
+  const failures: string[] = []
+  for (const volume of volumes) {
     try {
-      const content = await volumeContent(volume, sources)
-      ground.places.set(volume.name, await placeVolume(parts, state, ground, volume.name, content))
+      ground.places.set(volume.name, await placeVolume(parts, state, ground, volume, await volumeContent(volume, sources)))
     } catch (error) {
-      throw new Error(`MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`)
+      failures.push(`MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`)
     }
   }
+  if (failures.length) throw new Error(failures.join('; '))
 }
 
 async function placeVolume(
   parts: KubeletParts,
   state: PodState,
   { places }: PodGround,
-  name: string,
+  { name, persistentVolumeClaim }: Volume,
   content: VolumeContent,
 ): Promise<VolumePlace> {
-  if (content.type === 'image') return { hostPath: '', image: { name: content.image, pullPolicy: content.pullPolicy } }
-  const hostPath = await parts.volumes.setUp(`${podDirectory(parts, state)}/volumes/${name}`, content)
-  if (content.type !== 'empty' || !content.memory) return { hostPath }
+  if (content.type === 'image') return { hostPath: '', readOnly: true, image: { name: content.image, pullPolicy: content.pullPolicy } }
+  const directory = `${podDirectory(parts, state)}/volumes/${name}`
+  if (content.type === 'files') {
+    const mountPoints = parts.config.runtime === 'oci' ? nestedMountPoints(state.pod, name) : []
+    return { hostPath: await parts.volumes.setUp(directory, { ...content, mountPoints }), generated: true, readOnly: true, managed: true }
+  }
+  const hostPath = await parts.volumes.setUp(directory, content)
+  if (persistentVolumeClaim?.readOnly) return { hostPath, readOnly: true }
+  if (content.type !== 'empty') return { hostPath, managed: content.type === 'host' && content.managed === true }
+  if (!content.memory) return { hostPath, managed: true }
   const inMemory = await parts.runtime.mountMemory(hostPath, content.memory)
   // Where the runtime has no file systems in memory the volume stays on disk, and the pod's events say so.
   if (!inMemory && !places.has(name))
@@ -123,62 +159,7 @@ async function placeVolume(
       'VolumeMediumNotSupported',
       `Volume "${name}" is on disk: the container runtime of this node has no medium "Memory"`,
     )
-  return { hostPath, inMemory }
-}
-
-export async function runSandbox(parts: KubeletParts, state: PodState, attempt: number): Promise<{ id: string; ip: string }> {
-  const { pod } = state
-  const { config } = parts
-  const hostNetwork = pod.spec?.hostNetwork ?? false
-  const ip = hostNetwork ? parts.nodeIp : (state.ip ?? parts.addresses.allocate())
-  if (ip === undefined) throw new Error(`no IP addresses available in range set: ${config.podCidr}`)
-  if (!hostNetwork) parts.addresses.take(ip)
-  const clusterDomain = config.clusterDomain ?? domainDefault
-  const directory = podDirectory(parts, state)
-  const { sysctls } = pod.spec?.securityContext ?? {}
-  try {
-    if (!hostNetwork) await parts.volumes.writeFile(`${directory}/etc-hosts`, hostsFile(pod, ip, clusterDomain))
-    const resolving = await setUpNames(parts, pod, `${directory}/resolv.conf`)
-    const id = await parts.runtime.runSandbox({
-      node: config.node,
-      namespace: pod.metadata.namespace ?? '',
-      name: pod.metadata.name,
-      uid: pod.metadata.uid ?? '',
-      attempt,
-      hostNetwork,
-      ip,
-      hostname: hostNetwork ? config.node : podHostname(pod),
-      ...(hostNetwork ? {} : { hostsFile: `${directory}/etc-hosts` }),
-      ...resolving,
-      ...(sysctls ? { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])) } : {}),
-      labels: containerLabels(pod, 'POD'),
-    })
-    parts.hostPorts.open(pod, ip)
-    return { id, ip }
-  } catch (error) {
-    if (!hostNetwork && state.ip !== ip) parts.addresses.release(ip)
-    throw error
-  }
-}
-
-const domainDefault = 'cluster.local'
-
-/** Writes the Pod's resolv.conf, and tells the runtime of it and of what stands in for it. */
-async function setUpNames(
-  { config, volumes }: KubeletParts,
-  pod: Pod,
-  file: string,
-): Promise<Pick<SandboxConfig, 'resolvConfFile' | 'names'>> {
-  const { clusterDns, clusterDomain = domainDefault, nameServer } = config
-  const resolving = podResolving(pod, parseResolvConf(await volumes.readFile('/etc/resolv.conf')), { clusterDns, clusterDomain })
-  const hasFile = resolving.nameservers.length > 0
-  if (hasFile) await volumes.writeFile(file, formatResolvConf(resolving))
-  return {
-    ...(hasFile ? { resolvConfFile: file } : {}),
-    ...(nameServer && wantsClusterDns(pod)
-      ? { names: { server: nameServer, searches: clusterSearches(pod, clusterDomain), inFile: clusterDns !== undefined } }
-      : {}),
-  }
+  return { hostPath, inMemory, managed: true }
 }
 
 type StartAction = Extract<PodAction, { type: 'start-container' }>
@@ -195,41 +176,60 @@ export async function startContainer(
   const spec = allocatedSpec(state, name)
   const failed = (reason: string, error: unknown): PodEvent => ({ type: 'container-failed', name, reason, message: messageOf(error) })
   if (!spec) return failed('CreateContainerConfigError', new Error(`container "${name}" is not in the pod's spec`))
-  const image = spec.image ?? ''
-  const say = (reason: string, message: string) => dispatchEvent(parts, state, name, reason, message)
-  if (!parseImage(image))
-    return failed(
-      'InvalidImageName',
-      new Error(`Failed to apply default image tag "${image}": couldn't parse image name "${image}": invalid reference format`),
-    )
-  let pulled: PulledImage
+  const say = (reason: string, message: string) => parts.recorder.event(containerReference(state, name), 'Normal', reason, message)
+  const info = await parts.runtimeInfo()
+  const refusal = checkFields(parts, state, name, info)
+  if (refusal) return failed('CreateContainerConfigError', new Error(refusal))
+  let image: PulledImage | undefined
   try {
-    pulled = await pull(parts, image, pullPolicy(spec), spec.command ?? [], say)
-    for (const { name: volume } of spec.volumeMounts ?? []) {
-      const ofVolume = ground.places.get(volume)?.image
-      if (ofVolume) await pull(parts, ofVolume.name, pullPolicy({ image: ofVolume.name, imagePullPolicy: ofVolume.pullPolicy }), [], say)
-    }
+    image = state.ending ? undefined : await untilEnding(ground, pullImages(parts, state.pod, ground, spec, say))
   } catch (error) {
-    return failed(codeOf(error) === 'RuntimeDown' ? 'CreateContainerError' : 'ErrImagePull', error)
+    const code = codeOf(error)
+    return failed(
+      code === 'InvalidImageName' || code === 'ErrImageNeverPull' ? code : code === 'RuntimeDown' ? 'CreateContainerError' : 'ErrImagePull',
+      error,
+    )
   }
+  if (!image) return { type: 'container-failed', name, reason: 'ContainerCreating', message: '' }
+  if (image.standIn) say('StandInImage', image.standIn)
   let id: string
   try {
-    if (ground.places.size < (state.pod.spec?.volumes ?? []).length) await setUpVolumes(parts, state, ground)
-    const config = await containerConfig(state.pod, spec, {
+    const sources = { ...sourcesOf(parts, state, ground), services: await reachableServices(parts, info) }
+    const given = {
       attempt,
       logPath: logPath(parts, state, name, attempt),
-      ...ground,
-      volumes: parts.volumes,
-      sources: sourcesOf(parts, state),
-      imageUser: pulled.user,
-    })
-    id = await runtime.createContainer(state.sandboxId ?? '', config)
+      places: ground.places,
+      config: parts.config,
+      sources,
+      image,
+      info,
+    }
+    await widenSandbox(parts, state)
+    id = await runtime.createContainer(state.sandboxId ?? '', await containerConfig(state, spec, given))
   } catch (error) {
-    return failed(error instanceof ConfigError ? 'CreateContainerConfigError' : 'CreateContainerError', error)
+    return failed(
+      error instanceof ConfigError || codeOf(error) === 'CreateContainerConfig' ? 'CreateContainerConfigError' : 'CreateContainerError',
+      error,
+    )
   }
-  dispatch({ type: 'container-created', name, id, imageId: pulled.id })
+  // Listing the whole node is costly, and a first run has no predecessors.
+  const runs =
+    attempt > 0 ? (await runtime.list()).containers.filter((each) => each.podUid === state.pod.metadata.uid && each.name === name) : []
+  dispatch({ type: 'container-created', name, id, imageId: image.id })
   say('Created', 'Container created')
-  await removeOldRuns(parts, state, name, id)
+  await removeOldRuns(runtime, runs)
+  return runContainer(parts, state, spec, id, dispatch)
+}
+
+async function runContainer(
+  parts: KubeletParts,
+  state: PodState,
+  spec: Container,
+  id: string,
+  dispatch: (event: PodEvent) => void,
+): Promise<PodEvent | undefined> {
+  const { runtime } = parts
+  const { name } = spec
   const at = parts.context.clock.now()
   try {
     await runtime.startContainer(id)
@@ -243,7 +243,7 @@ export async function startContainer(
       exit: { code: 128, reason: 'StartError', message, startedAt: 0, finishedAt: at, containerId: id },
     }
   }
-  say('Started', 'Container started')
+  parts.recorder.event(containerReference(state, name), 'Normal', 'Started', 'Container started')
   const hook = spec.lifecycle?.postStart
   dispatch({ type: 'container-started', name, id, hook: hook !== undefined })
   if (!hook) return undefined
@@ -252,100 +252,111 @@ export async function startContainer(
   return ok ? { type: 'hook-done', name, id } : { type: 'hook-failed', name, id, message: `PostStartHook failed: ${message}` }
 }
 
-/** Has the image there, and tells of it. */
-async function pull(
-  { runtime, context: { clock } }: KubeletParts,
-  image: string,
-  policy: string,
-  command: readonly string[],
-  say: (reason: string, message: string) => void,
+/** Returns why the container must not start. Also warns of an ephemeral container's fields; the sandbox has warned of the rest. */
+function checkFields({ config, recorder }: KubeletParts, state: PodState, name: string, info: RuntimeInfo): string {
+  const own = unsupportedFields(state.pod, info, name)
+  for (const message of describeUnsupported(own)) recorder.event(containerReference(state, name), 'Warning', 'UnsupportedField', message)
+  if (config.runtime !== 'oci') return ''
+  return describeUnsupported([...unsupportedFields(state.pod, info), ...own].filter(({ security }) => security)).join('; ')
+}
+
+/** Pulls the container's image, which it returns, and those of its image volumes. */
+async function pullImages(
+  parts: KubeletParts,
+  pod: Pod,
+  { places }: PodGround,
+  spec: Container,
+  record: (reason: string, message: string) => void,
 ): Promise<PulledImage> {
-  const always = policy === 'Always'
-  if (always) say('Pulling', `Pulling image "${image}"`)
-  const before = clock.monotonic()
-  const pulled = await runtime.pullImage(image, command)
-  const tookMs = Math.round(clock.monotonic() - before)
-  say(
-    'Pulled',
-    always
-      ? `Successfully pulled image "${image}" in ${tookMs}ms (${tookMs}ms including waiting). Image size: ${pulled.sizeBytes} bytes.`
-      : `Container image "${image}" already present on machine and can be accessed by the pod`,
-  )
+  const pulled = await ensureImage(parts, pod, spec, record)
+  for (const { name } of spec.volumeMounts ?? []) {
+    const image = places.get(name)?.image
+    if (image) await ensureImage(parts, pod, { image: image.name, imagePullPolicy: image.pullPolicy }, record)
+  }
   return pulled
 }
 
-/** Keeps the run before this one for its log and last state; older ones go (MaxPerPodContainer 1). */
-async function removeOldRuns(parts: KubeletParts, state: PodState, name: string, current: string): Promise<void> {
-  const { containers } = await parts.runtime.list()
-  const old = containers
-    .filter((each) => each.podUid === state.pod.metadata.uid && each.name === name && each.id !== current && each.state.type === 'exited')
-    .sort((a, b) => b.attempt - a.attempt)
-  for (const { id } of old.slice(1)) await parts.runtime.removeContainer(id)
+/** The result of `work`, or undefined as soon as the pod begins to terminate. */
+function untilEnding<T>({ onEnding }: PodGround, work: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const abandon = () => resolve(undefined)
+    onEnding.add(abandon)
+    work.finally(() => onEnding.delete(abandon)).then(resolve, reject)
+  })
 }
 
-function dispatchEvent(parts: KubeletParts, { pod, containers }: PodState, name: string, reason: string, message: string): void {
-  const role = containers.find((record) => record.name === name)?.role
-  const { metadata } = pod
-  const list = role === 'main' ? 'containers' : role === 'ephemeral' ? 'ephemeralContainers' : 'initContainers'
-  parts.recorder.event(
-    {
-      kind: 'Pod',
-      apiVersion: 'v1',
-      namespace: metadata.namespace ?? '',
-      name: metadata.name,
-      uid: metadata.uid ?? '',
-      fieldPath: `spec.${list}{${name}}`,
-    },
-    'Normal',
-    reason,
-    message,
+/** Without root, the process runtime cannot serve port 443 of the `kubernetes` Service, so pods get the API server's own address. */
+async function reachableServices({ config, objects, services }: KubeletParts, info: RuntimeInfo): Promise<readonly Service[]> {
+  if (config.runtime !== 'process' || hasFeature(info, 'users')) return services()
+  const { addresses, ports } = (await objects.get(endpoints, 'default', 'kubernetes'))?.subsets?.[0] ?? {}
+  const clusterIP = addresses?.[0]?.ip
+  return services().map((service) =>
+    clusterIP && service.metadata.namespace === 'default' && service.metadata.name === 'kubernetes'
+      ? { ...service, spec: { clusterIP, ports } }
+      : service,
   )
 }
 
-/** preStop within the grace, then the stop signal, then KILL. */
+/** Keeps the previous run for its log and last state, and removes older ones with their logs (MaxPerPodContainer 1). */
+async function removeOldRuns(runtime: Runtime, runs: readonly RuntimeContainer[]): Promise<void> {
+  const [previous, ...older] = runs.filter(({ state }) => state.type === 'exited').sort((a, b) => b.attempt - a.attempt)
+  for (const { id, logPath: path } of older) {
+    await runtime.removeContainer(id)
+    if (path !== previous?.logPath) await runtime.removeLogs(path)
+  }
+}
+
+/** Runs the preStop hook within the grace period, then sends the stop signal, then SIGKILL. */
 export async function stopContainer(
   parts: KubeletParts,
   state: PodState,
+  ground: PodGround,
   { name, id, graceMs, runPreStop }: Extract<PodAction, { type: 'stop-container' }>,
 ): Promise<void> {
-  const spec = containerSpec(state.pod, name)
-  const hook = runPreStop ? spec?.lifecycle?.preStop : undefined
-  let leftMs = graceMs
-  if (hook && spec && graceMs > 0) {
-    const before = parts.context.clock.monotonic()
-    const bound = new AbortController()
-    const timer = parts.context.clock.after(graceMs, () => bound.abort())
-    const ran = hook.sleep
-      ? sleep(parts.context.clock, Number(hook.sleep.seconds) * 1000, bound.signal).then(
-          () => ({ ok: true, message: '' }),
-          () => ({ ok: true, message: '' }),
-        )
-      : runHandler(hook, { container: spec, containerId: id, podIp: state.ip ?? '' }, parts, graceMs)
-    const { ok, message } = await ran
-    timer.cancel()
-    if (!ok)
-      parts.recorder.event(
-        {
-          kind: 'Pod',
-          apiVersion: 'v1',
-          namespace: state.pod.metadata.namespace ?? '',
-          name: state.pod.metadata.name,
-          uid: state.pod.metadata.uid ?? '',
-        },
-        'Warning',
-        'FailedPreStopHook',
-        `PreStopHook failed: ${message}`,
-      )
-    leftMs = Math.max(hookMinimumMs, graceMs - (parts.context.clock.monotonic() - before))
+  const { clock } = parts.context
+  const sidecars = state.ending ? state.containers.filter(({ role }) => role === 'sidecar') : []
+  const runsHooks = runPreStop && graceMs > 0
+  // Sidecars are signalled last, but their hooks start with everyone else's (KEP-753).
+  if (runsHooks)
+    for (const each of sidecars) if (each.phase === 'running' && each.id) void preStop(parts, state, ground, each.name, each.id, graceMs)
+  const hook = runsHooks ? preStop(parts, state, ground, name, id, graceMs) : undefined
+  const deadline = clock.monotonic() + graceMs
+  if (hook)
+    await new Promise<void>((resolve) => {
+      const timer = clock.after(graceMs, resolve)
+      void hook.finally(() => timer.cancel()).then(resolve)
+    })
+  const hasWaited = hook !== undefined || sidecars.some((each) => each.name === name)
+  await parts.runtime.stopContainer(id, hasWaited ? Math.max(hookMinimumMs, deadline - clock.monotonic()) : graceMs)
+}
+
+/** Starts the container's preStop hook unless it has been started. Undefined when there is none; never rejects. */
+function preStop(
+  parts: KubeletParts,
+  state: PodState,
+  { preStops }: PodGround,
+  name: string,
+  id: string,
+  graceMs: number,
+): Promise<void> | undefined {
+  const container = containerSpec(state.pod, name)
+  const hook = container?.lifecycle?.preStop
+  if (!hook) return undefined
+  const run = async () => {
+    if (hook.sleep) return sleep(parts.context.clock, Math.min(Number(hook.sleep.seconds) * 1000, graceMs))
+    const { ok, message } = await runHandler(hook, { container, containerId: id, podIp: state.ip ?? '' }, parts, graceMs)
+    if (!ok) parts.recorder.event(containerReference(state, name), 'Warning', 'FailedPreStopHook', `PreStopHook failed: ${message}`)
   }
-  await parts.runtime.stopContainer(id, leftMs)
+  if (preStops.get(name)?.id !== id) preStops.set(name, { id, done: run() })
+  return preStops.get(name)?.done
 }
 
 /** Ends the sandbox and gives back its address; containers and logs stay to be looked at. */
-export async function cleanUp(parts: KubeletParts, state: PodState): Promise<void> {
+export async function cleanUp(parts: KubeletParts, state: PodState, ground: PodGround): Promise<void> {
   parts.hostPorts.close(state.pod)
   if (state.sandboxId) await parts.runtime.stopSandbox(state.sandboxId)
-  if (state.ip && !state.pod.spec?.hostNetwork) parts.addresses.release(state.ip)
+  if (state.ip && ground.holdsAddress && !state.pod.spec?.hostNetwork) parts.addresses.release(state.ip)
+  ground.holdsAddress = false
   await parts.volumes.remove(podDirectory(parts, state))
   parts.tokens.forget(state.pod.metadata.uid ?? '')
   parts.certificates.forget(state.pod.metadata.uid ?? '')

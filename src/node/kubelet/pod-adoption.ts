@@ -3,8 +3,9 @@
  * went on. The runtime is believed about what runs; the API about what came before.
  */
 
+import { Quantity } from '../../api/meta/quantity.js'
 import { parseTime } from '../../api/meta/time.js'
-import type { ContainerStatus } from '../../api/types/core-v1.js'
+import type { ContainerStatus, ResourceRequirements } from '../../api/types/core-v1.js'
 import type { AddressPool } from '../network/ipam.js'
 import type { Container, RuntimeState } from '../runtime/runtime.js'
 import { settleReadiness } from './container-lifecycle.js'
@@ -27,6 +28,7 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
     state.sandboxAttempt = sandbox.config.attempt
     if (!sandbox.config.hostNetwork) addresses.take(sandbox.config.ip)
   } else if (terminal && status?.podIP) state.ip = status.podIP
+  if (state.allocated && status?.resources && sandbox) adoptPodResources(state, status.resources)
   const before = [
     ...(status?.initContainerStatuses ?? []),
     ...(status?.containerStatuses ?? []),
@@ -39,12 +41,30 @@ export function adopt(state: PodState, found: RuntimeState, addresses: AddressPo
       runs,
       before.find(({ name }) => name === record.name),
     )
+    record.inherited = state.actual
     // Its start may have been news that the predecessor did not live to tell.
     if (record.phase === 'running') settleReadiness(state, record)
   }
   const mains = state.containers.filter(({ role }) => role === 'main')
   if (sandbox && mains.some(({ phase }) => phase === 'running' || phase === 'exited')) state.initialized = true
-  if (terminal) state.initialized = true
+  if (terminal) state.initialized = !status?.conditions?.some((each) => each.type === 'Initialized' && each.status === 'False')
+}
+
+/** The status shows totals, overhead included. Takes from them the amounts that spec.resources names, as a resize may be pending. */
+function adoptPodResources(state: PodState, totals: ResourceRequirements): void {
+  const overhead = state.pod.spec?.overhead
+  const inForce = (list: 'requests' | 'limits') =>
+    Object.fromEntries(
+      Object.entries(totals[list] ?? {})
+        .filter(([name]) => state.allocated?.[list]?.[name] !== undefined)
+        .map(([name, text]) => [
+          name,
+          Quantity.parse(text)
+            .sub(Quantity.parse(overhead?.[name] ?? '0'))
+            .toString(),
+        ]),
+    )
+  state.allocated = state.actual = { requests: inForce('requests'), limits: inForce('limits') }
 }
 
 function adoptContainer(record: ContainerRecord, runs: readonly Container[], before: ContainerStatus | undefined): void {
@@ -57,6 +77,7 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
     record.restartCount = Math.max(record.restartCount, newest.attempt)
     record.id = newest.id
     record.imageId = newest.imageId
+    record.user = newest.user
     record.everStarted = newest.state.type !== 'created'
     record.lastRestartAt = newest.createdAt
     const older = runs.at(-2)
@@ -64,6 +85,8 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
     if (newest.state.type === 'running') {
       record.phase = 'running'
       record.startedAt = newest.state.startedAt
+      // The spec's image may have changed while no kubelet was running.
+      record.image = newest.image
       record.started = before?.started ?? false
       record.ready = before?.ready ?? false
     } else if (newest.state.type === 'exited') {
@@ -93,7 +116,7 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
       finishedAt: at,
       containerId: record.id,
     }
-  }
+  } else if (record.last) record.restartCount++
   if (before.imageID) record.imageId = before.imageID
 }
 

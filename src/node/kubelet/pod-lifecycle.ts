@@ -17,9 +17,18 @@
  *
  * Upstream: pkg/kubelet/kuberuntime computePodActions, pkg/kubelet/pod_workers.go.
  */
-import { applyToContainer, backoff, exited, graceOf, takeDown, willRestart } from './container-lifecycle.js'
+import { applyToContainer, backoff, exited, graceOf, ruleAction, takeDown, willRestart } from './container-lifecycle.js'
 import { invariantOf } from './pod-invariants.js'
-import { type ContainerRecord, containerSpec, formatPod, type PodAction, type PodEvent, type PodState, recordsOf } from './pod-state.js'
+import {
+  type ContainerRecord,
+  containerSpec,
+  formatPod,
+  type PodAction,
+  type PodEvent,
+  type PodState,
+  recordsOf,
+  type Termination,
+} from './pod-state.js'
 import { applyResize, carryOnResize, noticeResize } from './resize.js'
 
 /** Applies one event at `now` (milliseconds since the epoch); returns what is to be done, in order. */
@@ -49,6 +58,7 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
       actions.push({ type: 'event', level: 'Warning', reason: event.reason, message: event.message })
       return
     case 'fail':
+      if (event.disruption) state.disrupted = true
       return end(state, now, { type: 'failed', reason: event.reason, message: event.message, graceMs: event.graceMs ?? graceOf(state) })
     case 'volumes-ready':
       state.volumes = 'ready'
@@ -80,6 +90,7 @@ function apply(state: PodState, event: PodEvent, now: number, actions: PodAction
       return
     case 'resize-judged':
     case 'container-resized':
+    case 'sandbox-resized':
       return applyResize(state, event, now, actions)
     case 'timer':
       return
@@ -102,6 +113,8 @@ function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: 
     const before = { ...record }
     record.image = image
     record.pullBackoffMs = 0
+    record.pullBackoffShownAt = 0
+    record.backoffMs = 0
     if (record.phase === 'running') {
       takeDown(state, record, actions, {
         why: `Container ${record.name} definition changed, will be restarted`,
@@ -117,6 +130,7 @@ function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: 
 
 /** Begins the pod's end, or shortens the grace of one that has begun; a deletion outranks a failure only in what follows. */
 function end(state: PodState, now: number, ending: { type: 'deleted' | 'failed'; reason: string; message: string; graceMs: number }): void {
+  state.restartingAll = false
   const known = state.ending
   if (!known) state.ending = { ...ending, since: now }
   else {
@@ -159,9 +173,7 @@ function applyLoss(state: PodState, now: number, actions: PodAction[]): void {
     message: 'Pod sandbox changed, it will be killed and re-created.',
   })
   state.sandboxAttempt++
-  const restarts =
-    state.pod.spec?.restartPolicy !== 'Never' || !state.containers.some(({ role, everStarted }) => role === 'main' && everStarted)
-  if (!restarts) return
+  if (isComplete(state)) return
   // A new sandbox begins with the init containers again.
   state.initialized = !state.containers.some(({ role }) => role === 'init' || role === 'sidecar')
   for (const record of state.containers)
@@ -199,16 +211,15 @@ function decide(state: PodState, now: number, actions: PodAction[]): void {
   if (state.terminal) return finish(state, actions)
   carryOnResize(state, now, actions)
   if (!bringUpGround(state, now, actions)) return
-  if (state.sandbox === 'ready' && !mainsDone(state)) {
-    restartsOf(state, now, actions)
-    startContainers(state, now, actions)
+  if (!isComplete(state)) {
+    if (restartAll(state, now, actions)) return
+    for (const record of state.containers)
+      if (record.exit && willRestart(state, record)) queueRestart(state, record, record.exit, now, actions)
+    return startContainers(state, now, actions)
   }
-  const initFailed =
-    !state.initialized && state.containers.some(({ role, phase, exit }) => role === 'init' && phase === 'exited' && exit?.code !== 0)
-  if (!mainsDone(state) && !initFailed) return
   // Nothing is left to do but to stop what served the others, last started first.
   if (stopInOrder(state, actions, graceOf(state))) return
-  const good = !initFailed && state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
+  const good = state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
   state.terminal = { phase: good ? 'Succeeded' : 'Failed', reason: '', message: '' }
   finish(state, actions)
 }
@@ -221,7 +232,7 @@ function bringUpGround(state: PodState, now: number, actions: PodAction[]): bool
     actions.push({ type: 'set-up-volumes' })
   }
   if (state.volumes !== 'ready') return false
-  if (state.sandbox === 'none' && mainsDone(state)) return true
+  if (state.sandbox === 'none' && isComplete(state)) return true
   if (state.sandbox === 'none' && now < state.sandboxRetryAt) return wake(actions, state.sandboxRetryAt)
   if (state.sandbox === 'none') {
     state.sandbox = 'pending'
@@ -230,57 +241,85 @@ function bringUpGround(state: PodState, now: number, actions: PodAction[]): bool
   return state.sandbox === 'ready'
 }
 
-/** Every main container has ended for good. */
-function mainsDone(state: PodState): boolean {
-  return state.containers.every((record) => record.role !== 'main' || (record.phase === 'exited' && !willRestart(state, record)))
+/** Every main container has ended for good, or an init container has failed for good. */
+function isComplete(state: PodState): boolean {
+  if (state.restartingAll) return false
+  const isFinal = (record: ContainerRecord) => record.phase === 'exited' && !willRestart(state, record)
+  if (!state.initialized && state.containers.some((record) => record.role === 'init' && isFinal(record) && record.exit?.code !== 0))
+    return true
+  return state.containers.every((record) => record.role !== 'main' || isFinal(record))
 }
 
-/** Exited containers that are to run again become waiting ones. */
-function restartsOf(state: PodState, now: number, actions: PodAction[]): void {
-  for (const record of state.containers) {
-    if (record.phase !== 'exited' || !record.exit || !willRestart(state, record)) continue
-    const { exit } = record
-    if (exit.finishedAt - record.lastRestartAt > backoff.forgetMs) record.backoffMs = 0
-    record.phase = 'waiting'
-    record.last = exit
-    record.exit = undefined
-    record.restartAnyway = false
-    record.retryAt = exit.finishedAt + record.backoffMs
-    record.restartCount++
-    if (record.retryAt > now) {
-      record.shown = undefined
-      record.waiting = {
-        reason: 'CrashLoopBackOff',
-        message: `back-off ${formatDelay(record.backoffMs)} restarting failed container=${record.name} pod=${formatPod(state.pod)}`,
-      }
-      actions.push({
-        type: 'event',
-        level: 'Warning',
-        reason: 'BackOff',
-        message: `Back-off restarting failed container ${record.name} in pod ${formatPod(state.pod)}`,
-        container: record.name,
-      })
-    }
-    record.backoffMs = record.backoffMs === 0 ? backoff.firstMs : Math.min(record.backoffMs * 2, backoff.maxMs)
+/** RestartAllContainers (KEP-5532): kills every container, then starts over in the same sandbox. True while some are still alive. */
+function restartAll(state: PodState, now: number, actions: PodAction[]): boolean {
+  state.restartingAll ||= state.containers.some((record) => ruleAction(state, record) === 'RestartAllContainers')
+  if (!state.restartingAll) return false
+  const records = state.containers.filter(({ role }) => role !== 'ephemeral')
+  for (const record of records) {
+    if (record.phase !== 'running') continue
+    record.phase = 'stopping'
+    record.ready = false
+    actions.push({ type: 'stop-container', name: record.name, id: record.id ?? '', graceMs: 0, runPreStop: false })
   }
+  if (records.some(({ phase }) => phase === 'starting' || phase === 'stopping')) return true
+  const why = { reason: 'RestartingAllContainers', message: 'The container is removed because RestartAllContainers in place' }
+  for (const record of records) {
+    if (!record.exit) continue
+    record.waiting = why
+    queueRestart(state, record, { ...record.exit, ...why, code: 137 }, now, actions)
+  }
+  state.initialized = records.every(({ role }) => role === 'main')
+  state.restartingAll = false
+  return false
+}
+
+/** Makes an exited container wait for its next run. */
+function queueRestart(state: PodState, record: ContainerRecord, exit: Termination, now: number, actions: PodAction[]): void {
+  if (exit.finishedAt - record.lastRestartAt > backoff.forgetMs) record.backoffMs = 0
+  record.phase = 'waiting'
+  record.last = exit
+  record.exit = undefined
+  record.restartAnyway = false
+  record.retryAt = exit.finishedAt + record.backoffMs
+  record.restartCount++
+  if (record.retryAt > now) {
+    record.shown = undefined
+    record.waiting = {
+      reason: 'CrashLoopBackOff',
+      message: `back-off ${formatDelay(record.backoffMs)} restarting failed container=${record.name} pod=${formatPod(state.pod)}`,
+    }
+    actions.push({
+      type: 'event',
+      level: 'Warning',
+      reason: 'BackOff',
+      message: `Back-off restarting failed container ${record.name} in pod ${formatPod(state.pod)}`,
+      container: record.name,
+    })
+  }
+  record.backoffMs = Math.min(record.backoffMs * 2 || backoff.firstMs, state.maxRestartDelayMs ?? backoff.maxMs)
 }
 
 function startContainers(state: PodState, now: number, actions: PodAction[]): void {
-  for (const record of state.containers) if (record.role === 'ephemeral') startIfDue(record, now, actions)
+  for (const record of state.containers) if (record.role === 'ephemeral') startIfDue(state, record, now, actions)
   if (!state.initialized) {
     for (const record of state.containers) {
       if (record.role !== 'init' && record.role !== 'sidecar') continue
-      startIfDue(record, now, actions)
+      startIfDue(state, record, now, actions)
       const done =
         record.role === 'init' ? record.phase === 'exited' && record.exit?.code === 0 : record.phase === 'running' && record.started
       if (!done) return
     }
     state.initialized = true
   }
-  for (const record of state.containers) if (record.role === 'main' || record.role === 'sidecar') startIfDue(record, now, actions)
+  for (const record of state.containers) {
+    if (record.role !== 'main' && record.role !== 'sidecar') continue
+    startIfDue(state, record, now, actions)
+    // A postStart hook holds back the containers listed after it. Service meshes rely on that to start their proxy first.
+    if (record.hookPending || (record.phase === 'starting' && containerSpec(state.pod, record.name)?.lifecycle?.postStart)) return
+  }
 }
 
-function startIfDue(record: ContainerRecord, now: number, actions: PodAction[]): void {
+function startIfDue(state: PodState, record: ContainerRecord, now: number, actions: PodAction[]): void {
   if (record.phase !== 'waiting') return
   if (record.pullBackoffShownAt) {
     if (now >= record.pullBackoffShownAt) {
@@ -302,6 +341,7 @@ function startIfDue(record: ContainerRecord, now: number, actions: PodAction[]):
   if (record.retryAt > now) return void actions.push({ type: 'wake', at: record.retryAt })
   record.phase = 'starting'
   record.actual = record.allocated
+  record.inherited = state.allocated
   record.resizing = false
   record.resizeError = undefined
   record.lastRestartAt = now
@@ -315,7 +355,7 @@ function windDown(state: PodState, now: number, actions: PodAction[]): void {
   const { ending } = state
   if (!ending) return
   if (state.volumes === 'pending' || state.sandbox === 'pending' || state.containers.some(({ phase }) => phase === 'starting')) return
-  if (stopInOrder(state, actions, Math.max(0, ending.graceMs - (now - ending.since)), true)) return
+  if (stopInOrder(state, actions, Math.max(0, ending.graceMs - (now - ending.since)))) return
   if (!state.terminal) {
     const good =
       ending.type === 'deleted' && !ending.reason && state.containers.every(({ role, exit }) => role !== 'main' || exit?.code === 0)
@@ -325,17 +365,17 @@ function windDown(state: PodState, now: number, actions: PodAction[]): void {
 }
 
 /** Main containers first, then sidecars one by one in reverse; true while something still runs. */
-function stopInOrder(state: PodState, actions: PodAction[], graceMs: number, stopMains = false): boolean {
-  const runs = ({ phase }: ContainerRecord) => phase === 'running' || phase === 'stopping'
+function stopInOrder(state: PodState, actions: PodAction[], graceMs: number): boolean {
+  const runs = ({ phase }: ContainerRecord) => phase === 'starting' || phase === 'running' || phase === 'stopping'
   const stop = (record: ContainerRecord) => {
     if (record.phase === 'running') takeDown(state, record, actions, { why: `Stopping container ${record.name}`, restart: false, graceMs })
   }
   const others = state.containers.filter((record) => record.role !== 'sidecar' && runs(record))
   if (others.length) {
-    for (const record of others) if (stopMains || record.role !== 'main') stop(record)
+    for (const record of others) stop(record)
     return true
   }
-  const sidecar = state.containers.findLast((record) => record.role === 'sidecar' && (runs(record) || record.phase === 'starting'))
+  const sidecar = state.containers.findLast((record) => record.role === 'sidecar' && runs(record))
   if (!sidecar) return false
   stop(sidecar)
   return true

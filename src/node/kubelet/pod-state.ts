@@ -3,6 +3,7 @@
  * simulator and an inspector read it as it is. Read next: pod-lifecycle.ts.
  */
 import type { Container, EphemeralContainer, Pod, ResourceRequirements } from '../../api/types/core-v1.js'
+import type { ContainerUser } from '../runtime/runtime.js'
 
 /** main: spec.containers. sidecar: an init container with restartPolicy Always (KEP-753). */
 export type ContainerRole = 'init' | 'sidecar' | 'main' | 'ephemeral'
@@ -33,9 +34,11 @@ export interface ContainerRecord {
   /** Of the current or last run. */
   id?: string
   imageId?: string
+  user?: ContainerUser | undefined
   startedAt?: number
   exit?: Termination | undefined
   last?: Termination | undefined
+  /** The number of the current run, or of the next one while the container waits. */
   restartCount: number
   /** Whether it was started at all since its sandbox was made. */
   everStarted: boolean
@@ -51,6 +54,8 @@ export interface ContainerRecord {
   /** The resources it may have, those that its run was given, and how giving it others goes (resize.ts). */
   allocated?: ResourceRequirements | undefined
   actual?: ResourceRequirements | undefined
+  /** The pod-level resources whose limits its run inherited. */
+  inherited?: ResourceRequirements | undefined
   resizing?: boolean
   resizeError?: string | undefined
   resizeRetryAt?: number
@@ -95,6 +100,18 @@ export interface PodState {
   containers: ContainerRecord[]
   /** The spec asks for other resources than are allocated: since which generation, and what the node said to it. */
   resize?: { readonly generation: number; readonly refusal?: ResizeRefusal; readonly retryAt: number; isJudging: boolean }
+  /** Pod-level resources: those that the node has admitted, and those that the sandbox has. */
+  allocated?: ResourceRequirements | undefined
+  actual?: ResourceRequirements | undefined
+  /** Set until the sandbox has the resources of the last admitted resize. */
+  sandboxResize?: { isRunning: boolean; retryAt: number; error?: string } | undefined
+  /** A RestartAllContainers rule has matched, and containers are being stopped. */
+  restartingAll?: boolean
+  maxRestartDelayMs?: number | undefined
+  /** Whether the runtime supports recursive read-only mounts. */
+  recursiveReadOnly?: boolean
+  /** The pod was evicted because of node pressure, which is reported as the DisruptionTarget condition. */
+  disrupted?: boolean
   /** All init containers are done; not taken back while the sandbox lives. */
   initialized: boolean
   rejected?: { readonly reason: string; readonly message: string }
@@ -114,7 +131,7 @@ export type PodEvent =
   | { readonly type: 'gone' }
   | { readonly type: 'rejected'; readonly reason: string; readonly message: string }
   /** Made to fail by the kubelet: eviction. */
-  | { readonly type: 'fail'; readonly reason: string; readonly message: string; readonly graceMs?: number }
+  | { readonly type: 'fail'; readonly reason: string; readonly message: string; readonly graceMs?: number; readonly disruption?: boolean }
   | { readonly type: 'volumes-ready' }
   | { readonly type: 'volumes-failed'; readonly message: string }
   | { readonly type: 'sandbox-ready'; readonly id: string; readonly ip: string }
@@ -150,8 +167,10 @@ export type PodEvent =
       readonly name: string
       readonly id: string
       readonly resources: ResourceRequirements | undefined
+      readonly podResources?: ResourceRequirements | undefined
       readonly message?: string
     }
+  | { readonly type: 'sandbox-resized'; readonly message?: string }
   | { readonly type: 'cleaned' }
   | { readonly type: 'timer' }
 
@@ -166,7 +185,9 @@ export type PodAction =
       readonly name: string
       readonly id: string
       readonly resources: ResourceRequirements | undefined
+      readonly podResources?: ResourceRequirements | undefined
     }
+  | { readonly type: 'resize-sandbox' }
   | { readonly type: 'clean-up' }
   | { readonly type: 'delete-object' }
   | { readonly type: 'forget' }
@@ -192,6 +213,8 @@ export function newPodState(pod: Pod, now: number): PodState {
     sandboxAttempt: 0,
     sandboxRetryAt: 0,
     containers: recordsOf(pod, []),
+    allocated: pod.spec?.resources,
+    actual: pod.spec?.resources,
     initialized: !(pod.spec?.initContainers ?? []).length,
     cleanup: 'none',
     deleting: false,
@@ -251,4 +274,16 @@ export function podReference({ metadata }: Pod) {
     uid: metadata.uid ?? '',
     ...(metadata.resourceVersion ? { resourceVersion: metadata.resourceVersion } : {}),
   }
+}
+
+/** The ObjectReference of a container's events. */
+export function containerReference({ pod, containers }: PodState, name: string) {
+  const role = containers.find((record) => record.name === name)?.role
+  const list = role === 'main' ? 'containers' : role === 'ephemeral' ? 'ephemeralContainers' : 'initContainers'
+  return { ...podReference(pod), fieldPath: `spec.${list}{${name}}` }
+}
+
+/** True for a pod that comes from a manifest file, and for its mirror pod. */
+export function isStaticPod({ metadata }: Pod): boolean {
+  return metadata.annotations?.['kubernetes.io/config.source'] === 'file' && 'kubernetes.io/config.mirror' in metadata.annotations
 }

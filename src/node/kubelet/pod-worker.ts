@@ -9,23 +9,16 @@ import type { Pod } from '../../api/types/core-v1.js'
 import { unreachable } from '../../base/assert.js'
 import type { Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { Container, RuntimeState } from '../runtime/runtime.js'
-import { runtimeResources } from './container-config.js'
+import type { Container, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { devicesRefusal } from './devices.js'
-import {
-  cleanUp,
-  type KubeletParts,
-  type PodGround,
-  removeTraces,
-  runSandbox,
-  setUpVolumes,
-  startContainer,
-  stopContainer,
-} from './pod-actions.js'
+import { cleanUp, type KubeletParts, type PodGround, removeTraces, setUpVolumes, startContainer, stopContainer } from './pod-actions.js'
 import { adopt } from './pod-adoption.js'
+import { hasFeature } from './pod-fields.js'
 import { advance } from './pod-lifecycle.js'
-import { containerSpec, newPodState, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
-import { type ProbeLoop, runProbe, startProbeLoop } from './probes.js'
+import { createPodProbes } from './pod-probes.js'
+import { containerReference, newPodState, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import { resizeContainer, resizeSandbox } from './resize-actions.js'
+import { runSandbox } from './sandbox.js'
 import { podStatus } from './status.js'
 import { createStatusSync } from './status-sync.js'
 
@@ -36,6 +29,8 @@ export interface PodWorker {
   dispatch(event: PodEvent): void
   /** What the runtime has now: what is missing is lost, what has exited has exited. */
   reconcile(found: RuntimeState): void
+  /** Takes note of one container's state in the runtime. */
+  observe(container: Container): void
   /** Brings volumes made of API objects up to date. */
   refreshVolumes(): Promise<void>
   /** Stops timers and probes; containers are left alone. */
@@ -47,17 +42,29 @@ export interface PodWorkerOptions {
   readonly pod: Pod
   /** What the runtime had of this pod when the worker was made. */
   readonly found: RuntimeState
+  readonly info: RuntimeInfo
   /** The pod is over and its traces are gone. */
   readonly forgotten: () => void
 }
 
-export function createPodWorker({ parts, pod, found, forgotten }: PodWorkerOptions): PodWorker {
+const containerTypes = { main: 'container', init: 'init_container', sidecar: 'init_container', ephemeral: 'ephemeral_container' } as const
+
+export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorkerOptions): PodWorker {
   const { context } = parts
   const { clock } = context
   const state = newPodState(pod, clock.now())
-  const ground: PodGround = { places: new Map() }
-  const probes = new Map<string, { readonly id: string; readonly loops: Map<string, ProbeLoop> }>()
-  const sync = createStatusSync(parts, () => state.pod)
+  state.maxRestartDelayMs = parts.config.maxRestartDelayMs
+  state.recursiveReadOnly = hasFeature(info, 'recursiveReadOnlyMounts')
+  adopt(state, found, parts.addresses)
+  const ground: PodGround = {
+    places: new Map(),
+    arrivedAt: clock.monotonic(),
+    holdsAddress: !state.terminal || state.sandbox === 'ready',
+    onEnding: new Set(),
+    preStops: new Map(),
+  }
+  const probes = createPodProbes(parts, state, dispatch)
+  const sync = createStatusSync(parts, () => parts.apiPod(state.pod))
   let timer: Timer | undefined
   let wakeAt = Number.POSITIVE_INFINITY
   let stopped = false
@@ -74,7 +81,8 @@ export function createPodWorker({ parts, pod, found, forgotten }: PodWorkerOptio
     for (const action of actions) carryOut(action)
     if (stopped) return
     setTimer(now)
-    tendProbes()
+    probes.update()
+    if (state.ending) for (const abandon of ground.onEnding) abandon()
   }
   function setTimer(now: number): void {
     timer?.cancel()
@@ -112,7 +120,7 @@ export function createPodWorker({ parts, pod, found, forgotten }: PodWorkerOptio
         )
       case 'stop-container':
         return work(
-          () => stopContainer(parts, state, action).then(() => undefined),
+          () => stopContainer(parts, state, ground, action).then(() => undefined),
           (message) => lostContainer(action.id, message),
         )
       case 'judge-resize': {
@@ -122,16 +130,19 @@ export function createPodWorker({ parts, pod, found, forgotten }: PodWorkerOptio
           (message) => ({ type: 'resize-judged', generation, refusal: { reason: 'Deferred', message } }),
         )
       }
-      case 'resize-container': {
-        const { name, id, resources } = action
+      case 'resize-container':
         return work(
-          () => parts.runtime.updateContainer(id, runtimeResources(resources)).then(() => ({ ...action, type: 'container-resized' })),
-          (message) => ({ type: 'container-resized', name, id, resources, message }),
+          () => resizeContainer(parts, state, action).then(() => ({ ...action, type: 'container-resized' })),
+          (message) => ({ ...action, type: 'container-resized', message }),
         )
-      }
+      case 'resize-sandbox':
+        return work(
+          () => resizeSandbox(parts, state).then(() => ({ type: 'sandbox-resized' })),
+          (message) => ({ type: 'sandbox-resized', message }),
+        )
       case 'clean-up':
         return work(
-          () => retry(() => cleanUp(parts, state)).then(() => ({ type: 'cleaned' })),
+          () => retry(() => cleanUp(parts, state, ground)).then(() => ({ type: 'cleaned' })),
           () => undefined,
         )
       case 'delete-object':
@@ -144,7 +155,7 @@ export function createPodWorker({ parts, pod, found, forgotten }: PodWorkerOptio
         return forget()
       case 'event':
         return parts.recorder.event(
-          action.container ? { ...podReference(state.pod), fieldPath: fieldPathOf(state, action.container) } : podReference(state.pod),
+          action.container ? containerReference(state, action.container) : podReference(state.pod),
           action.level,
           action.reason,
           action.message,
@@ -187,92 +198,46 @@ export function createPodWorker({ parts, pod, found, forgotten }: PodWorkerOptio
   function stop(): void {
     stopped = true
     timer?.cancel()
-    for (const { loops } of probes.values()) for (const loop of loops.values()) loop.cancel()
-    probes.clear()
-  }
-
-  /** Probes run for containers that run: startup first, then the others. */
-  function tendProbes(): void {
-    for (const record of state.containers) {
-      const spec = containerSpec(state.pod, record.name)
-      const active = probes.get(record.name)
-      if (record.phase !== 'running' || active?.id !== record.id) {
-        for (const loop of active?.loops.values() ?? []) loop.cancel()
-        probes.delete(record.name)
-      }
-      if (record.phase !== 'running' || !record.id || !spec || record.hookPending) continue
-      const id = record.id
-      const loops = probes.get(record.name)?.loops ?? new Map<string, ProbeLoop>()
-      probes.set(record.name, { id, loops })
-      const wanted = {
-        startup: record.started ? undefined : spec.startupProbe,
-        liveness: record.started ? spec.livenessProbe : undefined,
-        readiness: record.started ? spec.readinessProbe : undefined,
-      }
-      for (const kind of ['startup', 'liveness', 'readiness'] as const) {
-        const probe = wanted[kind]
-        if (!probe) {
-          loops.get(kind)?.cancel()
-          loops.delete(kind)
-        } else if (!loops.has(kind)) {
-          const target = { container: spec, containerId: id, podIp: state.ip ?? parts.nodeIp }
-          loops.set(
-            kind,
-            startProbeLoop({
-              clock,
-              probe,
-              ask: () => runProbe(probe, target, parts),
-              verdict(healthy) {
-                if (kind === 'readiness' && state.containers.find(({ name }) => name === record.name)?.ready === healthy) return
-                if (kind === 'liveness' && healthy) return
-                dispatch({ type: 'probe', name: record.name, id, probe: kind, healthy })
-              },
-              failed: (message) =>
-                parts.recorder.event(
-                  { ...podReference(state.pod), fieldPath: fieldPathOf(state, record.name) },
-                  'Warning',
-                  'Unhealthy',
-                  `${kind.charAt(0).toUpperCase()}${kind.slice(1)} probe failed: ${message}`,
-                ),
-            }),
-          )
-        }
-      }
-    }
+    probes.stop()
   }
 
   function reconcile(now: RuntimeState): void {
     const own = now.containers.filter(({ podUid }) => podUid === pod.metadata.uid)
     if (state.sandbox === 'ready' && !now.sandboxes.some(({ id, ready }) => id === state.sandboxId && ready))
       return dispatch({ type: 'sandbox-lost' })
-    for (const container of own) dispatchExit(container)
+    for (const container of own) observe(container)
   }
-  function dispatchExit(container: Container): void {
+  function observe(container: Container): void {
+    const record = state.containers.find(({ id }) => id === container.id)
+    if (!record || record.exit || record.last?.containerId === container.id) return
+    record.user = container.user
     if (container.state.type !== 'exited' || container.state.reason === 'StartError') return
     const { type: _, ...exit } = container.state
+    context.metrics
+      .counter('kubelet_terminated_containers_total', 'Cumulative number of container terminations.')
+      .add(1, { container_type: containerTypes[record.role], exit_code: String(exit.code), reason: exit.reason })
     dispatch({ type: 'container-exited', id: container.id, exit: { ...exit, containerId: container.id } })
   }
 
-  adopt(state, found, parts.addresses)
   if (state.sandbox === 'ready' && state.ip && !state.terminal) parts.hostPorts.open(pod, state.ip)
   return {
     uid: pod.metadata.uid ?? '',
     state,
     dispatch,
     reconcile,
+    observe,
     async refreshVolumes() {
-      if (state.volumes !== 'ready' || state.terminal || state.ending || stopped) return
-      await setUpVolumes(parts, state, ground).catch((error: unknown) =>
+      if (state.volumes !== 'ready' || state.terminal || stopped) return
+      // Simulated volumes hold no files. Only the renewal of pod certificates is visible, in the API.
+      const changing = (state.pod.spec?.volumes ?? []).filter(({ name, projected }) =>
+        parts.config.runtime === 'sim' ? projected?.sources?.some((source) => source.podCertificate) : ground.places.get(name)?.generated,
+      )
+      await setUpVolumes(parts, state, ground, changing).catch((error: unknown) =>
         context.log.debug('volumes not refreshed', { pod: pod.metadata.name, error: messageOf(error) }),
       )
     },
     stop,
   }
-}
-
-function fieldPathOf(state: PodState, name: string): string {
-  const role = state.containers.find((record) => record.name === name)?.role
-  return `spec.${role === 'main' ? 'containers' : role === 'ephemeral' ? 'ephemeralContainers' : 'initContainers'}{${name}}`
 }
 
 /** The error to throw at a client that asks for something this pod does not have. */

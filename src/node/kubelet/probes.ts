@@ -7,6 +7,7 @@ import type { Container, LifecycleHandler, Probe } from '../../api/types/core-v1
 import type { Clock, Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import type { Runtime } from '../runtime/runtime.js'
+import { expand } from './environment.js'
 
 export interface Answer {
   readonly ok: boolean
@@ -25,6 +26,8 @@ export interface HttpRequest {
 
 /** The port. Never rejects. */
 export interface Prober {
+  /** Simulated probes never fail, so they need not be repeated. */
+  readonly alwaysSucceeds?: boolean
   /** ok: a status of 200 to 399. Certificates are not verified; redirects to other hosts are not followed. */
   http(request: HttpRequest): Promise<Answer>
   tcp(target: { readonly host: string; readonly port: number; readonly timeoutMs: number }): Promise<Answer>
@@ -46,7 +49,15 @@ export interface ProbePorts {
 /** Asks once. */
 export async function runProbe(probe: Probe, target: ProbeTarget, ports: ProbePorts): Promise<Answer> {
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
-  if (probe.exec) return runExec(probe.exec.command ?? [], timeoutMs, target, ports)
+  if (probe.exec) {
+    const literals = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]))
+    return runExec(
+      (probe.exec.command ?? []).map((text) => expand(text, literals)),
+      timeoutMs,
+      target,
+      ports,
+    )
+  }
   if (probe.httpGet) return ports.prober.http(httpRequest(probe.httpGet, target, timeoutMs))
   if (probe.tcpSocket)
     return ports.prober.tcp({
@@ -101,6 +112,8 @@ export function resolvePort(port: number | string, container: Container): number
   return container.ports?.find(({ name }) => name === port)?.containerPort ?? (/^\d+$/.test(port) ? Number(port) : 0)
 }
 
+const earlyRetryMs = 1_000
+
 export interface ProbeLoop {
   cancel(): void
 }
@@ -109,6 +122,10 @@ export interface ProbeLoop {
 export function startProbeLoop(options: {
   readonly clock: Clock
   readonly probe: Probe
+  /** How long the container has run. initialDelaySeconds counts from its start. */
+  readonly ageMs: number
+  /** Without an initial delay, probe at once instead of after one period. That attempt counts only if it succeeds. */
+  readonly eager: boolean
   readonly ask: () => Promise<Answer>
   /** Called each time a threshold is reached; twice the same in a row is possible. */
   readonly verdict: (healthy: boolean) => void
@@ -120,10 +137,11 @@ export function startProbeLoop(options: {
   let cancelled = false
   let successes = 0
   let failures = 0
-  const tick = async (): Promise<void> => {
+  const tick = async (isEarly = false): Promise<void> => {
     const { ok, message } = await options.ask()
     if (cancelled) return
-    timer = clock.after(periodMs, () => void tick())
+    timer = clock.after(isEarly && !ok ? earlyRetryMs : periodMs, () => void tick())
+    if (isEarly && !ok) return
     if (ok) {
       failures = 0
       if (++successes >= (probe.successThreshold ?? 1)) options.verdict(true)
@@ -133,7 +151,8 @@ export function startProbeLoop(options: {
     options.failed(message)
     if (++failures >= (probe.failureThreshold ?? 3)) options.verdict(false)
   }
-  timer = clock.after((probe.initialDelaySeconds ?? 0) * 1000, () => void tick())
+  const delayMs = (probe.initialDelaySeconds ?? 0) * 1000 || (options.eager ? 0 : periodMs)
+  timer = clock.after(Math.max(0, delayMs - options.ageMs), () => void tick(delayMs === 0))
   return {
     cancel() {
       cancelled = true

@@ -5,12 +5,14 @@
  *
  * Of a container's record: `allocated` is what it may have, `actual` what its run was given.
  */
+
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Container, Pod, PodCondition, ResourceRequirements } from '../../api/types/core-v1.js'
 import { backoff, graceOf, takeDown } from './container-lifecycle.js'
+import { withPodLimits } from './pod-resources.js'
 import { type ContainerRecord, containerSpec, type PodAction, type PodEvent, type PodState } from './pod-state.js'
 
-export type ResizeEvent = Extract<PodEvent, { type: 'resize-judged' | 'container-resized' }>
+export type ResizeEvent = Extract<PodEvent, { type: 'resize-judged' | 'container-resized' | 'sandbox-resized' }>
 
 const resizable = ['cpu', 'memory'] as const
 type Resizable = (typeof resizable)[number]
@@ -32,7 +34,12 @@ export function allocatedPod(state: PodState): Pod {
   const { initContainers, containers } = pod.spec
   return {
     ...pod,
-    spec: { ...pod.spec, containers: allocated(containers), ...(initContainers ? { initContainers: allocated(initContainers) } : {}) },
+    spec: {
+      ...pod.spec,
+      resources: state.allocated,
+      containers: allocated(containers),
+      ...(initContainers ? { initContainers: allocated(initContainers) } : {}),
+    },
   }
 }
 
@@ -43,21 +50,32 @@ export function noticeResize(state: PodState): void {
   )
   // The same amounts may be written otherwise.
   for (const record of state.containers) if (!asked.includes(record)) record.allocated = containerSpec(state.pod, record.name)?.resources
-  if (!asked.length) delete state.resize
+  if (!asked.length && sameResources(state.pod.spec?.resources, state.allocated)) delete state.resize
   else if (state.resize?.generation !== state.pod.metadata.generation)
     state.resize = { generation: state.pod.metadata.generation ?? 0, retryAt: 0, isJudging: false }
 }
 
 export function applyResize(state: PodState, event: ResizeEvent, now: number, actions: PodAction[]): void {
   const say = (level: 'Normal' | 'Warning', reason: string, message: string) => actions.push({ type: 'event', level, reason, message })
+  if (event.type === 'sandbox-resized') {
+    // A later resize was admitted in the meantime, and will be applied in its turn.
+    if (!state.sandboxResize?.isRunning) return
+    state.sandboxResize =
+      event.message === undefined ? undefined : { isRunning: false, retryAt: now + backoff.syncMs, error: event.message }
+    if (event.message !== undefined) return void say('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
+    state.actual = state.allocated
+    return void say('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
+  }
   if (event.type === 'container-resized') {
     const record = state.containers.find(({ name }) => name === event.name)
     if (!record || record.id !== event.id) return
     record.resizing = false
     record.resizeError = event.message
     record.resizeRetryAt = now + backoff.syncMs
-    if (event.message === undefined) record.actual = event.resources
-    else say('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
+    if (event.message === undefined) {
+      record.actual = event.resources
+      record.inherited = event.podResources
+    } else say('Warning', 'ResizeError', `Pod resize error: ${event.message}`)
     if (!isResizing(state)) say('Normal', 'ResizeCompleted', `Pod resize completed: ${describe(state)}`)
     return
   }
@@ -73,7 +91,14 @@ export function applyResize(state: PodState, event: ResizeEvent, now: number, ac
     }
     return
   }
-  for (const record of state.containers) record.allocated = containerSpec(state.pod, record.name)?.resources
+  for (const record of state.containers) {
+    const resources = containerSpec(state.pod, record.name)?.resources
+    // New resources may be the cure for a crash loop, so its back-off starts over.
+    if (!sameResources(resources, record.allocated)) record.backoffMs = record.retryAt = 0
+    record.allocated = resources
+  }
+  state.allocated = state.pod.spec?.resources
+  if (state.allocated) state.sandboxResize = { isRunning: false, retryAt: 0 }
   delete state.resize
   say('Normal', 'ResizeStarted', `Pod resize started: ${describe(state)}`)
 }
@@ -86,9 +111,11 @@ export function carryOnResize(state: PodState, now: number, actions: PodAction[]
     actions.push({ type: 'judge-resize', generation: resize.generation })
   } else if (resize && !resize.isJudging && resize.retryAt < Number.POSITIVE_INFINITY) actions.push({ type: 'wake', at: resize.retryAt })
   for (const record of state.containers) {
-    if (record.phase !== 'running' || record.resizing || record.actual === record.allocated) continue
-    if (sameResources(record.actual, record.allocated)) record.actual = record.allocated
-    else if (record.resizeError !== undefined && now < (record.resizeRetryAt ?? 0))
+    if (record.phase !== 'running' || record.resizing) continue
+    if (!isOutdated(state, record)) {
+      record.actual = record.allocated
+      record.resizeError = undefined
+    } else if (record.resizeError !== undefined && now < (record.resizeRetryAt ?? 0))
       actions.push({ type: 'wake', at: record.resizeRetryAt ?? 0 })
     else if (needsRestart(state, record))
       takeDown(state, record, actions, {
@@ -98,18 +125,30 @@ export function carryOnResize(state: PodState, now: number, actions: PodAction[]
       })
     else {
       record.resizing = true
-      actions.push({ type: 'resize-container', name: record.name, id: record.id ?? '', resources: record.allocated })
+      actions.push({
+        type: 'resize-container',
+        name: record.name,
+        id: record.id ?? '',
+        resources: record.allocated,
+        podResources: state.allocated,
+      })
     }
   }
+  const { sandboxResize } = state
+  if (!sandboxResize || sandboxResize.isRunning || state.sandbox !== 'ready') return
+  if (state.containers.some((record) => record.phase === 'starting' || isOutdated(state, record))) return
+  sandboxResize.isRunning = now >= sandboxResize.retryAt
+  actions.push(sandboxResize.isRunning ? { type: 'resize-sandbox' } : { type: 'wake', at: sandboxResize.retryAt })
 }
 
 /** The conditions that tell of a resize; none when there is nothing to tell. */
 export function resizeConditions(state: PodState): Pick<PodCondition, 'type' | 'reason' | 'message'>[] {
   const refusal = state.resize?.refusal
   const failed = state.containers.find(({ resizeError, phase }) => resizeError !== undefined && phase === 'running')
+  const message = failed?.resizeError ?? state.sandboxResize?.error
   return [
     ...(refusal ? [{ type: 'PodResizePending', ...refusal }] : []),
-    ...(isResizing(state) ? [{ type: 'PodResizeInProgress', ...(failed ? { reason: 'Error', message: failed.resizeError } : {}) }] : []),
+    ...(isResizing(state) ? [{ type: 'PodResizeInProgress', ...(message ? { reason: 'Error', message } : {}) }] : []),
   ]
 }
 
@@ -118,15 +157,21 @@ export function generationSeen({ pod, resize }: PodState, previous: number | big
   return resize && !resize.refusal && previous !== undefined ? previous : pod.metadata.generation
 }
 
-/** Whether a container runs with other resources than it may have by now. */
-function isResizing({ containers }: PodState): boolean {
-  return containers.some(
-    ({ phase, role, actual, allocated }) =>
-      role !== 'ephemeral' && (phase === 'running' || phase === 'stopping') && actual !== allocated && !sameResources(actual, allocated),
+function isResizing(state: PodState): boolean {
+  return state.sandboxResize !== undefined || state.containers.some((record) => isOutdated(state, record))
+}
+
+/** Whether a container runs with resources other than those allocated to it. */
+function isOutdated(state: PodState, { phase, actual, inherited, allocated }: ContainerRecord): boolean {
+  return (
+    (phase === 'running' || phase === 'stopping') &&
+    !sameResources(withPodLimits(actual, inherited), withPodLimits(allocated, state.allocated))
   )
 }
 
-function needsRestart(state: PodState, { name, actual, allocated }: ContainerRecord): boolean {
+function needsRestart(state: PodState, record: ContainerRecord): boolean {
+  const { name } = record
+  const [actual, allocated] = [withPodLimits(record.actual, record.inherited), withPodLimits(record.allocated, state.allocated)]
   const policies = containerSpec(state.pod, name)?.resizePolicy ?? []
   return policies.some(
     ({ resourceName, restartPolicy }) =>

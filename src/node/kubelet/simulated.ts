@@ -8,7 +8,6 @@ import type { Volumes } from './volumes.js'
 export function createSimulatedVolumes(): Volumes {
   return {
     setUp: async (directory) => directory,
-    subPath: async (volume, subPath) => `${volume}/${subPath}`,
     writeFile: async () => {},
     readFile: async () => '',
     remove: async () => {},
@@ -18,5 +17,5 @@ export function createSimulatedVolumes(): Volumes {
 
 export function createSimulatedProber(): Prober {
   const answer = async () => ({ ok: true, message: '' })
-  return { http: answer, tcp: answer, grpc: answer }
+  return { alwaysSucceeds: true, http: answer, tcp: answer, grpc: answer }
 }

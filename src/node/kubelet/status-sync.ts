@@ -4,9 +4,11 @@
  * the same name is never touched. What somebody else has changed of it since (the node's controller calls the pods of a
  * silent node not ready) is told again: the kubelet knows better (upstream's status manager, needsReconcile).
  */
+
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
+import { messageOf } from '../../base/errors.js'
 import { compareResourceVersions, pods } from '../../client/resources.js'
 import { isConflict, isNotFound, reasonOf } from '../../client/status-error.js'
 import type { KubeletParts } from './pod-actions.js'
@@ -39,7 +41,7 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
   /** Whether the API has been told otherwise since the status arrived there. */
   function isContradicted(status: PodStatus): boolean {
     const { metadata, status: shown } = pod()
-    if (running || sentVersion === '' || compareResourceVersions(metadata.resourceVersion ?? '', sentVersion) <= 0) return false
+    if (sentVersion === '' || compareResourceVersions(metadata.resourceVersion ?? '', sentVersion) <= 0) return false
     const differs = (status.conditions ?? []).some((own) => shown?.conditions?.find(({ type }) => type === own.type)?.status !== own.status)
     return differs || shown?.phase !== status.phase
   }
@@ -62,8 +64,17 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
         )
         sent = updated.status
         sentVersion = updated.metadata.resourceVersion ?? ''
+        // The watch can deliver a later write before this response arrives.
+        if (isContradicted(status)) wanted ??= status
       } catch (error) {
-        if (isNotFound(error) || reasonOf(error) === 'Invalid' || (isConflict(error) && (await isGone()))) continue
+        if (
+          isNotFound(error) ||
+          reasonOf(error) === 'Invalid' ||
+          ((isConflict(error) || reasonOf(error) === 'Forbidden') && (await isGone()))
+        ) {
+          context.log.debug('pod status dropped', { pod: name, error: messageOf(error) })
+          continue
+        }
         wanted ??= status
         await sleep(context.clock, 200, context.signal).catch(() => {})
       }
@@ -73,7 +84,7 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
   return {
     push(status) {
       const text = exactJson(status)
-      if (text === sentText && !isContradicted(status)) return
+      if (text === sentText && (running || !isContradicted(status))) return
       sentText = text
       wanted = status
       running ??= send()

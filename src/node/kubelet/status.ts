@@ -7,8 +7,9 @@
 import { formatTime } from '../../api/meta/time.js'
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/types/core-v1.js'
 import { qualifiedImage } from '../runtime/images.js'
+import { podTotals } from './pod-resources.js'
 import { type ContainerRecord, containerSpec, type PodState, type Termination } from './pod-state.js'
-import { generationSeen, resizeConditions } from './resize.js'
+import { allocatedPod, generationSeen, resizeConditions } from './resize.js'
 
 /** The runtime's name in container ids: troupe://<id>. */
 const runtimeScheme = 'troupe'
@@ -39,24 +40,26 @@ export function podStatus(known: PodState, hostIp: string, now: number, previous
   const [init, main, ephemeral] = [statuses('init', 'sidecar'), statuses('main'), statuses('ephemeral')]
   return {
     ...status,
+    ...resourcesOf(state),
     ...(init.length ? { initContainerStatuses: init } : {}),
     containerStatuses: main,
     ...(ephemeral.length ? { ephemeralContainerStatuses: ephemeral } : {}),
   }
 }
 
+function resourcesOf(state: PodState): Pick<PodStatus, 'allocatedResources' | 'resources'> {
+  const pod = allocatedPod(state)
+  const allocated = podTotals(pod)
+  const resources = state.sandboxResize && pod.spec ? podTotals({ ...pod, spec: { ...pod.spec, resources: state.actual } }) : allocated
+  return allocated.requests ? { allocatedResources: allocated.requests, resources } : {}
+}
+
 function phaseOf(state: PodState): string {
   if (state.terminal) return state.cleanup === 'none' && state.ending ? 'Running' : state.terminal.phase
-  const mains = state.containers.filter(({ role }) => role === 'main')
-  if (!state.initialized) return 'Pending'
-  const running = mains.filter(({ phase }) => phase === 'running' || phase === 'stopping')
-  const stopped = mains.filter(
-    ({ phase, last }) => phase === 'exited' || ((phase === 'waiting' || phase === 'starting') && last !== undefined),
-  )
-  const waiting = mains.length - running.length - stopped.length
-  if (waiting > 0) return stopped.length > 0 ? 'Running' : 'Pending'
-  return running.length + stopped.length > 0 ? 'Running' : 'Pending'
+  return state.containers.every((record) => record.role !== 'main' || !isWaiting(record) || record.last) ? 'Running' : 'Pending'
 }
+
+const isWaiting = ({ phase }: ContainerRecord): boolean => phase === 'waiting' || phase === 'starting'
 
 function containerStatus(state: PodState, record: ContainerRecord): ContainerStatus {
   const spec = containerSpec(state.pod, record.name)
@@ -71,19 +74,23 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
       record.role === 'init'
         ? record.exit?.code === 0
         : record.ready && active && (record.phase === 'running' || record.phase === 'stopping'),
-    restartCount: record.restartCount,
+    // A restart counts once it has happened, not during the back-off before it.
+    restartCount: isWaiting(record) && record.last ? Math.max(0, record.restartCount - 1) : record.restartCount,
     image: record.id ? qualifiedImage(record.image) : record.image,
     imageID: record.imageId ?? '',
     ...(record.id ? { containerID: `${runtimeScheme}://${record.id}` } : {}),
-    started: record.role === 'init' ? false : record.started && (record.phase === 'running' || record.phase === 'stopping'),
+    started: record.started && (record.phase === 'running' || record.phase === 'stopping'),
     ...(record.allocated?.requests && record.id ? { allocatedResources: record.allocated.requests } : {}),
     ...(record.id ? { resources: { ...(limits ? { limits } : {}), ...(requests ? { requests } : {}) } } : {}),
+    ...(record.user ? { user: { linux: { ...record.user, supplementalGroups: [...record.user.supplementalGroups] } } } : {}),
     ...(mounts.length
       ? {
-          volumeMounts: mounts.map(({ name, mountPath, readOnly }) => ({
+          volumeMounts: mounts.map(({ name, mountPath, readOnly, recursiveReadOnly = 'Disabled' }) => ({
             name,
             mountPath,
-            ...(readOnly ? { readOnly, recursiveReadOnly: 'Disabled' } : {}),
+            ...(readOnly
+              ? { readOnly, recursiveReadOnly: state.recursiveReadOnly && recursiveReadOnly !== 'Disabled' ? 'Enabled' : 'Disabled' }
+              : {}),
           })),
         }
       : {}),
@@ -93,6 +100,15 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
 function stateOf(state: PodState, record: ContainerRecord): ContainerState {
   if (record.phase === 'running' || record.phase === 'stopping') return { running: { startedAt: formatTime(record.startedAt ?? 0) } }
   if (record.exit) return { terminated: terminatedState(record.exit) }
+  if (state.terminal && record.last) return { terminated: terminatedState(record.last) }
+  if (state.terminal && state.initialized)
+    return {
+      terminated: {
+        exitCode: 137,
+        reason: 'ContainerStatusUnknown',
+        message: 'The container could not be located when the pod was terminated',
+      },
+    }
   if (record.waiting)
     return { waiting: { reason: record.waiting.reason, ...(record.waiting.message ? { message: record.waiting.message } : {}) } }
   // Between two runs the last one is what there is to show.
@@ -107,13 +123,12 @@ function terminatedState({ code, signal, reason, message, startedAt, finishedAt,
     ...(signal === undefined ? {} : { signal }),
     reason,
     ...(message ? { message } : {}),
-    startedAt: formatTime(startedAt),
-    finishedAt: formatTime(finishedAt),
+    ...(finishedAt ? { startedAt: formatTime(startedAt), finishedAt: formatTime(finishedAt) } : {}),
     ...(containerId ? { containerID: `${runtimeScheme}://${containerId}` } : {}),
   }
 }
 
-/** The conditions the kubelet owns; others' (readiness gates, PodScheduled, DisruptionTarget) are left to them. */
+/** The conditions the kubelet owns; the rest, such as readiness gates, are left alone. */
 function conditionsOf(state: PodState, phase: string, now: number, previous: PodStatus): PodCondition[] {
   const { pod } = state
   const observedGeneration = generationSeen(state, previous.observedGeneration)
@@ -138,7 +153,7 @@ function conditionsOf(state: PodState, phase: string, now: number, previous: Pod
   const initialized: { status: boolean; reason?: string; message?: string } =
     phase === 'Succeeded'
       ? { status: true, reason: 'PodCompleted' }
-      : state.initialized || !incomplete.length
+      : state.initialized || !incomplete.length || phase === 'Running'
         ? { status: true }
         : { status: false, reason: 'ContainersNotInitialized', message: `containers with incomplete status: [${incomplete.join(' ')}]` }
   return [
@@ -146,8 +161,19 @@ function conditionsOf(state: PodState, phase: string, now: number, previous: Pod
     make('Initialized', initialized.status, initialized.reason, initialized.message),
     make('Ready', ready.status, ready.reason, ready.message),
     make('ContainersReady', containersReady.status, containersReady.reason, containersReady.message),
+    make('PodScheduled', true),
+    ...(state.restartingAll
+      ? [make('AllContainersRestarting', true, 'RestartAllContainersStarted', 'container exited with restart policy rule')]
+      : []),
+    ...(!state.restartingAll && canRestartAll(pod) ? [make('AllContainersRestarting', false, over)] : []),
+    ...(state.disrupted ? [make('DisruptionTarget', true, 'TerminationByKubelet', state.ending?.message)] : []),
     ...(over ? [] : resizeConditions(state).map(({ type, reason, message }) => make(type, true, reason, message))),
   ]
+}
+
+function canRestartAll({ spec }: Pod): boolean {
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+  return containers.some(({ restartPolicyRules }) => restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'))
 }
 
 interface Verdict {

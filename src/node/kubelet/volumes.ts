@@ -30,9 +30,23 @@ export interface VolumeFile {
 }
 
 export type VolumeContent =
-  | { readonly type: 'empty'; readonly memory?: MemoryOptions; readonly fsGroup?: number }
-  | { readonly type: 'files'; readonly files: readonly VolumeFile[]; readonly fsGroup?: number }
-  | { readonly type: 'host'; readonly path: string; readonly hostType: string }
+  | { readonly type: 'empty'; readonly memory?: MemoryOptions }
+  | {
+      readonly type: 'files'
+      readonly files: readonly VolumeFile[]
+      readonly fsGroup?: number
+      /** Of the root directory. Default 01777, as the tmpfs has that upstream keeps these files on. */
+      readonly mode?: number
+      /** Directories to create for mounts nested in this volume, which is read-only by the time the runtime needs them. */
+      readonly mountPoints?: readonly string[]
+    }
+  | {
+      readonly type: 'host'
+      readonly path: string
+      readonly hostType: string
+      /** A provisioned or local PersistentVolume: fsGroup applies, and a new directory is writable by any user. */
+      readonly managed?: boolean
+    }
   /** A volume type without a driver. Only simulated nodes can set it up. */
   | { readonly type: 'unsupported'; readonly message: string }
   | { readonly type: 'image'; readonly image: string; readonly pullPolicy: string | undefined }
@@ -41,6 +55,11 @@ export type VolumeContent =
 export interface VolumePlace {
   /** Empty for an image's files. */
   readonly hostPath: string
+  /** Generated from API objects: refreshed while the pod runs, and always mounted read-only. */
+  readonly generated?: boolean
+  readonly readOnly?: boolean
+  /** The pod's fsGroup applies to it. */
+  readonly managed?: boolean
   /** Only the runtime sees what is in it. */
   readonly inMemory?: boolean
   readonly image?: { readonly name: string; readonly pullPolicy: string | undefined }
@@ -50,8 +69,6 @@ export interface VolumePlace {
 export interface Volumes {
   /** Makes or refreshes one volume in `directory`; returns the host path to mount. */
   setUp(directory: string, content: Exclude<VolumeContent, { type: 'image' }>): Promise<string>
-  /** The host path of a subPath of a volume, made if absent; never outside the volume. */
-  subPath(volume: string, subPath: string): Promise<string>
   /** Writes a single file whose inode stays the same: containers have it mounted. */
   writeFile(path: string, text: string): Promise<void>
   /** A file of the host; empty when there is none. */
@@ -87,7 +104,12 @@ export async function volumeContent(volume: Volume, sources: VolumeSources): Pro
   const fsGroup = group === undefined ? {} : { fsGroup: group }
   if (volume.hostPath) return { type: 'host', path: volume.hostPath.path, hostType: volume.hostPath.type ?? '' }
   if (volume.configMap)
-    return { type: 'files', ...fsGroup, files: await configMapFiles(volume.configMap, volume.configMap.defaultMode ?? 0o644, sources) }
+    return {
+      type: 'files',
+      ...fsGroup,
+      mode: 0o777,
+      files: await configMapFiles(volume.configMap, volume.configMap.defaultMode ?? 0o644, sources),
+    }
   if (volume.secret)
     return {
       type: 'files',
@@ -104,8 +126,10 @@ export async function volumeContent(volume: Volume, sources: VolumeSources): Pro
   if (volume.image) return { type: 'image', image: volume.image.reference ?? '', pullPolicy: volume.image.pullPolicy }
   if (volume.persistentVolumeClaim) return claimContent(volume.persistentVolumeClaim.claimName, sources)
   if (volume.ephemeral) return claimContent(`${sources.pod.metadata.name}-${volume.name}`, sources)
+  if (volume.emptyDir?.medium && volume.emptyDir.medium !== 'Memory')
+    return { type: 'unsupported', message: `emptyDir.medium "${volume.emptyDir.medium}" is not supported` }
   if (volume.emptyDir || Object.keys(volume).every((key) => key === 'name'))
-    return { type: 'empty', ...(volume.emptyDir?.medium === 'Memory' ? { memory: memoryOf(volume.emptyDir, sources) } : {}), ...fsGroup }
+    return { type: 'empty', ...(volume.emptyDir?.medium === 'Memory' ? { memory: memoryOf(volume.emptyDir, sources) } : {}) }
   const kind = Object.keys(volume).find((key) => key !== 'name') ?? ''
   return { type: 'unsupported', message: `this node has no driver for volumes of type ${kind}` }
 }
@@ -131,7 +155,9 @@ async function claimContent(name: string, sources: VolumeSources): Promise<Volum
   if (!volume) throw new ConfigError(`persistentvolume "${volumeName}" not found`)
   const path = volume.spec?.hostPath?.path ?? volume.spec?.local?.path
   if (path === undefined) return { type: 'unsupported', message: `this node has no driver for persistent volume "${volumeName}"` }
-  return { type: 'host', path, hostType: volume.spec?.hostPath?.type || 'DirectoryOrCreate' }
+  if (volume.spec?.volumeMode === 'Block') return { type: 'host', path, hostType: 'BlockDevice' }
+  const managed = volume.spec?.local !== undefined || volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined
+  return { type: 'host', path, hostType: volume.spec?.hostPath?.type || 'DirectoryOrCreate', managed }
 }
 
 interface KeyedSource {
@@ -156,7 +182,7 @@ async function secretFiles(source: KeyedSource, mode: number, sources: VolumeSou
 }
 
 function keyedFiles(data: ReadonlyMap<string, Uint8Array>, { items, optional }: KeyedSource, mode: number, what: string): VolumeFile[] {
-  if (!items) return [...data].map(([path, bytes]) => ({ path, bytes, mode }))
+  if (!items?.length) return [...data].map(([path, bytes]) => ({ path, bytes, mode }))
   return items.flatMap((item) => {
     const bytes = data.get(item.key)
     if (bytes) return [{ path: item.path, bytes, mode: item.mode ?? mode }]
@@ -204,11 +230,11 @@ async function projectedFiles({ name, projected }: Volume, sources: VolumeSource
     if (source.serviceAccountToken) {
       const { path, audience, expirationSeconds } = source.serviceAccountToken
       const token = await sources.token({ audience, expirationSeconds: expirationSeconds ?? 3600 })
-      // Readable by the group when there is one, else by the owner only (pkg/volume/projected).
-      files.push({ path, bytes: encoder.encode(token), mode: runsAsOther(sources.pod) ? 0o644 : 0o600 })
+      files.push({ path, bytes: encoder.encode(token), mode: runsAsOther(sources.pod) ? 0o644 : mode })
     }
   }
-  return files
+  // Of two sources with the same path, the later one wins.
+  return [...new Map(files.map((file) => [file.path, file])).values()]
 }
 
 function runsAsOther(pod: Pod): boolean {
@@ -217,4 +243,15 @@ function runsAsOther(pod: Pod): boolean {
     ...(pod.spec?.containers ?? []).map(({ securityContext }) => securityContext?.runAsUser),
   ]
   return users.some((user) => user !== undefined && user !== 0) || pod.spec?.securityContext?.fsGroup !== undefined
+}
+
+/** The paths, relative to this volume, at which containers mount other volumes. */
+export function nestedMountPoints({ spec }: Pod, volume: string): string[] {
+  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(({ volumeMounts = [] }) =>
+    volumeMounts
+      .filter(({ name, subPath, subPathExpr }) => name === volume && !subPath && !subPathExpr)
+      .map(({ mountPath }) => mountPath.replace(/\/?$/, '/'))
+      .flatMap((root) => volumeMounts.flatMap(({ mountPath }) => (mountPath.startsWith(root) ? [mountPath.slice(root.length)] : [])))
+      .filter((path) => path && !path.split('/').some((part) => part.startsWith('..'))),
+  )
 }

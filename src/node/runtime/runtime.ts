@@ -66,6 +66,9 @@ export interface RuntimeInfo {
   readonly cpus: number
   readonly memoryBytes: number
   readonly ephemeralBytes: number
+  /** Free at the moment, for node-pressure eviction. Absent: all of it. */
+  readonly availableMemoryBytes?: number
+  readonly availableEphemeralBytes?: number
   readonly machineId: string
   readonly bootId: string
   /** Absent: every feature is available. */
@@ -330,10 +333,10 @@ export interface PullOptions {
   readonly policy: 'Always' | 'IfNotPresent' | 'Never'
   /** From the pod's imagePullSecrets, to be tried in order (CRI AuthConfig). */
   readonly credentials?: readonly {
-    readonly username?: string
-    readonly password?: string
-    readonly identityToken?: string
-    readonly registryToken?: string
+    readonly username?: string | undefined
+    readonly password?: string | undefined
+    readonly identityToken?: string | undefined
+    readonly registryToken?: string | undefined
   }[]
 }
 
@@ -395,6 +398,7 @@ export interface Runtime {
     path: string,
     options: { readonly follow: boolean; readonly tailLines?: number; readonly finished: () => boolean; readonly signal: AbortSignal },
   ): AsyncIterable<Uint8Array>
+  /** Removes a directory of logs, or one log. */
   removeLogs(directory: string): Promise<void>
   stats(): Promise<readonly ContainerStats[]>
   /** Measured by the runtime, because the kubelet may lack access to files that containers wrote. */

@@ -21,7 +21,7 @@ interface Box {
 interface Run {
   readonly id: string
   readonly box: Box
-  readonly config: ContainerConfig
+  readonly config: Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'logPath' | 'labels'>
   readonly createdAt: number
   readonly plan: ContainerPlan
   state: ContainerState
@@ -141,7 +141,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
       const run: Run = {
         id: id(),
         box,
-        config,
+        config: { name: config.name, attempt: config.attempt, image: config.image, logPath: config.logPath, labels: config.labels },
         createdAt: clock.now(),
         plan: planContainer(config, random),
         state: { type: 'created' },
@@ -193,7 +193,7 @@ export function createSimulatedRuntime(options: SimulatedOptions): Runtime {
       }
     },
     async removeLogs(directory) {
-      for (const path of [...logs.keys()]) if (path.startsWith(`${directory}/`)) logs.delete(path)
+      for (const path of [...logs.keys()]) if (`${path}/`.startsWith(`${directory}/`)) logs.delete(path)
     },
     stats: async () =>
       [...runs.values()]

@@ -127,7 +127,7 @@ t.test('back-off: at once, 10 s, 20 s, … 300 s, and forgotten after ten good m
       waiting: { reason: 'CrashLoopBackOff', message: /^back-off (\d+m)?\d+s restarting failed container=a pod=p_ns\(u\)$/ },
     })
     t.same(wakes(pod.exit('a', 1)), [wake], 'told again it is no news')
-    t.equal(pod.status().containerStatuses[0].restartCount, i + 1)
+    t.equal(pod.status().containerStatuses[0].restartCount, i, 'a restart counts once it has happened')
     pod.at((ms = wake))
     t.same(names(pod.step({ type: 'timer' })), ['start-container a'])
     t.same(names(pod.exit('a', 1)), [], 'nor while the next one starts')
@@ -136,6 +136,7 @@ t.test('back-off: at once, 10 s, 20 s, … 300 s, and forgotten after ten good m
   pod.run('a')
   pod.at((ms += 601_000))
   t.same(names(pod.exit('a', 1)), ['start-container a'])
+  pod.run('a')
   t.equal(pod.status().containerStatuses[0].restartCount, 9)
 })
 

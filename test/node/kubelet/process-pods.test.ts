@@ -150,7 +150,7 @@ t.test('a crashing container backs off and keeps its last state', async (t) => {
     () => read('crash')?.status?.containerStatuses?.[0]?.state?.waiting?.reason === 'CrashLoopBackOff' && read('crash'),
   )
   t.match(found.status.containerStatuses[0], {
-    restartCount: 2,
+    restartCount: 1,
     lastState: { terminated: { exitCode: 1 } },
     state: { waiting: { message: /^back-off 10s restarting failed container=main pod=crash_default\(/ } },
   })

@@ -1,4 +1,5 @@
 /** The real ports of a kubelet, as its configuration asks for them. */
+
 import { connectNetwork } from '../../network/drivers/client.js'
 import { nodeDialer } from '../../network/drivers/dial.js'
 import { createUserspaceForwarder } from '../../network/drivers/userspace.js'
@@ -7,6 +8,7 @@ import { networkSocketOf } from '../../network/protocol.js'
 import { openRuntime } from '../../runtime/drivers/catalog.js'
 import type { KubeletPorts } from '../actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'
+import { readManifests } from './manifests.js'
 import { createPodKey } from './pod-keys.js'
 import { createProber } from './prober.js'
 import { createFileVolumes } from './volumes.js'
@@ -19,6 +21,7 @@ export const kubeletPorts: KubeletPorts = {
     return runtime === 'process' ? createProber() : createProber(nodeDialer(networkSocketOf(socket), node))
   },
   createPodKey,
+  readManifests,
   forwarder({ runtime, socket = '' }, { clock }) {
     if (runtime === 'process') return createUserspaceForwarder({ now: () => clock.monotonic() })
     return { ...createSimulatedForwarder(), ...(runtime === 'sim' ? {} : { podNetwork: connectNetwork(networkSocketOf(socket)) }) }

@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import { chmod, chown, lstat, mkdir, readdir, readFile, readlink, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { resolveSubPath } from '../../runtime/drivers/sub-path.js'
-import type { VolumeContent, VolumeFile, Volumes } from '../volumes.js'
+import { removeTree } from '../../../kernel/drivers/user-namespace.js'
+import type { VolumeFile, Volumes } from '../volumes.js'
 
 /** Volumes on this machine's file system. */
 export function createFileVolumes(): Volumes {
@@ -16,35 +16,43 @@ export function createFileVolumes(): Volumes {
         case 'unsupported':
           throw new Error(content.message)
         case 'host':
-          await prepareHostPath(content.path, content.hostType)
+          if (content.managed && content.hostType === 'DirectoryOrCreate') await makeRoot(content.path, 0o777)
+          else await prepareHostPath(content.path, content.hostType)
           return content.path
         case 'empty':
-          await mkdir(directory, { recursive: true })
-          await chmod(directory, 0o777)
-          await own(directory, content)
+          await makeRoot(directory, 0o777)
           return directory
         case 'files':
-          await mkdir(directory, { recursive: true })
-          await chmod(directory, 0o777)
+          await makeRoot(directory, content.mode ?? 0o1777)
           await writeAtomically(directory, content.files, content.fsGroup)
+          // A file of the volume may already be there, to be mounted over.
+          for (const path of content.mountPoints ?? []) await mkdir(join(directory, path), { recursive: true }).catch(() => {})
           return directory
       }
     },
-    subPath: resolveSubPath,
     async writeFile(path, text) {
-      await mkdir(dirname(path), { recursive: true })
+      await mkdir(dirname(path), { recursive: true, mode: 0o750 })
       await writeFile(path, text)
+      await chmod(path, 0o644)
     },
     readFile: (path) => readFile(path, 'utf8').catch(() => ''),
-    remove: (directory) => rm(directory, { recursive: true, force: true }),
+    remove: removeTree,
     list: (directory) => readdir(directory).catch(() => []),
   }
 }
 
-async function own(path: string, content: VolumeContent): Promise<void> {
-  if (!('fsGroup' in content) || content.fsGroup === undefined) return
-  await chown(path, -1, content.fsGroup).catch(() => {})
-  await chmod(path, 0o2777).catch(() => {})
+/** Sets the mode only on creation: afterwards it belongs to the pod. The parents keep other users of the machine out. */
+async function makeRoot(path: string, mode: number): Promise<void> {
+  if ((await mkdir(path, { recursive: true, mode: 0o750 })) !== undefined) await chmod(path, mode)
+}
+
+/** Creates directories of mode 0755 whatever the umask. Avoids a needless chmod, which would clear an inherited setgid bit. */
+async function makeReadable(path: string): Promise<void> {
+  const first = await mkdir(path, { recursive: true, mode: 0o755 })
+  for (let at = path; first !== undefined && at.length >= first.length; at = dirname(at)) {
+    const { mode } = await stat(at)
+    if ((mode & 0o755) !== 0o755) await chmod(at, mode | 0o755)
+  }
 }
 
 /** What each hostPath type wants to find or has made (core/v1 HostPathType). */
@@ -84,12 +92,12 @@ async function writeAtomically(directory: string, files: readonly VolumeFile[], 
   if (old !== undefined && (await isSame(join(directory, old), files))) return
   const name = `..${new Date().toISOString().replace(/[-:T]/g, '_').slice(0, 19)}.${randomBytes(5).readUIntBE(0, 5)}`
   const fresh = join(directory, name)
-  await mkdir(fresh, { mode: 0o755 })
+  await makeReadable(fresh)
   for (const { path, bytes, mode } of files) {
     const at = join(fresh, path)
-    await mkdir(dirname(at), { recursive: true })
+    await makeReadable(dirname(at))
     await writeFile(at, bytes)
-    await chmod(at, mode | (fsGroup === undefined ? 0 : 0o040))
+    await chmod(at, mode | (fsGroup === undefined ? 0 : 0o440))
     if (fsGroup !== undefined) await chown(at, -1, fsGroup).catch(() => {})
   }
   await symlink(name, join(directory, '..data_tmp')).catch(async () => {

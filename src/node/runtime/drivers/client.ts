@@ -37,7 +37,11 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
       control.start()
       return { cancel: () => void listeners.delete(listener) }
     },
-    pullImage: (image, command) => call('pullImage', { image, command }),
+    pullImage: (image, command, options) => call('pullImage', { image, command, options }),
+    listImages: () => call('listImages', {}),
+    updateSandbox: async (id, resources) => void (await call('updateSandbox', { id, resources })),
+    diskUsage: (containers, directories) => call('diskUsage', { containers, directories }),
+    readVolumeFile: (volume, path) => call('readVolumeFile', { volume, path }),
     runSandbox: (config) => call('runSandbox', { config }),
     mountMemory: (directory, options) => call('mountMemory', { directory, options }),
     stopSandbox: async (id) => void (await call('stopSandbox', { id })),

@@ -1,6 +1,6 @@
 /** The machine as Node.status describes it. */
 import { existsSync, readFileSync, statfsSync } from 'node:fs'
-import { arch, availableParallelism, platform, release, totalmem } from 'node:os'
+import { arch, availableParallelism, freemem, platform, release, totalmem } from 'node:os'
 
 /** The fields of RuntimeInfo that do not depend on the runtime. `directory` is on the file system that holds containers. */
 export function describeMachine(directory: string) {
@@ -13,6 +13,8 @@ export function describeMachine(directory: string) {
     cpus: availableParallelism(),
     memoryBytes: totalmem(),
     ephemeralBytes: disk.blocks * disk.bsize,
+    availableMemoryBytes: freemem(),
+    availableEphemeralBytes: disk.bavail * disk.bsize,
     osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(read('/etc/os-release'))?.[1] ?? platform(),
     machineId: read('/etc/machine-id'),
     bootId: read('/proc/sys/kernel/random/boot_id'),

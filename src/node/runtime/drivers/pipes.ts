@@ -45,7 +45,7 @@ async function createPipe(): Promise<Pipe> {
 /** Linux only. The child's 'close' event does not wait for these streams: use outputClosed(). */
 export async function spawnWithPipes(
   [program = '', ...args]: readonly string[],
-  { stdin, ...options }: Omit<SpawnOptions, 'stdio'> & { readonly stdin: boolean },
+  { stdin, extra = [], ...options }: Omit<SpawnOptions, 'stdio'> & { readonly stdin: boolean; readonly extra?: readonly 'pipe'[] },
 ): Promise<ChildProcess> {
   const [output, errors, input] = await Promise.all([createPipe(), createPipe(), stdin ? createPipe() : undefined])
   const reader = ({ read }: Pipe) => new Socket({ fd: read, readable: true, writable: false })
@@ -57,7 +57,10 @@ export async function spawnWithPipes(
   // A pipe has no shutdown(2): the reader sees the end of input only when the descriptor closes.
   streams.stdin?.on('error', () => {}).once('finish', () => streams.stdin?.destroy())
   try {
-    return Object.assign(spawn(program, args, { ...options, stdio: [input?.read ?? 'ignore', output.write, errors.write] }), streams)
+    return Object.assign(
+      spawn(program, args, { ...options, stdio: [input?.read ?? 'ignore', output.write, errors.write, ...extra] }),
+      streams,
+    )
   } catch (error) {
     for (const stream of Object.values(streams)) stream?.destroy()
     throw error

@@ -3,6 +3,7 @@
  * what can be done with them. It keeps everything a kubelet needs to find its pods again; a container's process belongs to
  * this server, not to the kubelet that asked for it.
  */
+
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -15,6 +16,7 @@ import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProces
 import { killTree } from '../processes.js'
 import { killMarked, markerVariable } from '../stragglers.js'
 import { resolveSubPath } from '../sub-path.js'
+import { applyOwnership } from '../volume-files.js'
 import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startProcess } from './container-process.js'
 import { imageMount } from './image-volume.js'
 import { findApplet, findProgram, hostPath, imageHost, type Level } from './level.js'
@@ -68,6 +70,8 @@ export class Containers extends ContainerTable<ProcessEntry> {
   }
 
   async create(sandboxId: string, given: ContainerConfig): Promise<string> {
+    for (const { hostPath: volume, ownership } of given.mounts)
+      if (ownership && this.options.level.users) await applyOwnership(volume, ownership)
     const mounts = await Promise.all(
       given.mounts.map(async (mount) => {
         if (mount.image !== undefined) return imageMount(mount, this.options.level, this.options.hidden)

@@ -1,0 +1,142 @@
+/**
+ * The eviction manager (pkg/kubelet/eviction). It evicts pods that exceed their local storage limits and, where thresholds are
+ * configured, one pod at a time while the machine is short of memory or disk space.
+ */
+import type { Pod } from '../../api/types/core-v1.js'
+import type { RuntimeInfo } from '../runtime/runtime.js'
+import { type Rejection, toleratesTaint } from './admission.js'
+import type { KubeletConfig } from './config.js'
+import { type KubeletParts, logDirectory, podDirectory } from './pod-actions.js'
+import { bytesOf, podLimits, podRequests } from './pod-resources.js'
+import { containerSpec, isStaticPod, type PodState, podReference } from './pod-state.js'
+import type { PodWorker } from './pod-worker.js'
+import { qosClassOf } from './status.js'
+
+export interface EvictionManager {
+  /** Measures usage once and evicts what has to go. */
+  synchronize(workers: readonly PodWorker[]): Promise<void>
+  /** The node conditions that are true: MemoryPressure, DiskPressure. */
+  pressure(): readonly string[]
+  admit(pod: Pod): Rejection | undefined
+}
+
+interface Shortage {
+  readonly resource: 'memory' | 'ephemeral-storage'
+  readonly condition: string
+  readonly message: string
+}
+
+/** A pressure condition outlasts its cause by this long, so that it does not flap. */
+const transitionMs = 300_000
+const criticalPriority = 2_000_000_000
+
+export function createEvictionManager(parts: KubeletParts): EvictionManager {
+  const { clock } = parts.context
+  const lastSeen = new Map<string, number>()
+  const pressure = () => [...lastSeen].filter(([, at]) => clock.monotonic() - at < transitionMs).map(([condition]) => condition)
+  function evict(worker: PodWorker, message: string, disruption: boolean): void {
+    if (!isEvictable(worker)) return
+    parts.recorder.event(podReference(worker.state.pod), 'Warning', 'Evicted', message)
+    worker.dispatch({ type: 'fail', reason: 'Evicted', message, graceMs: 1000, disruption })
+  }
+  return {
+    pressure,
+    async synchronize(workers) {
+      for (const worker of parts.runtime.diskUsage ? workers.filter(isEvictable) : []) {
+        const message = await exceededLimit(parts, worker.state)
+        if (message) evict(worker, message, false)
+      }
+      if (!parts.config.evictionHard) return
+      const found = shortages(parts.config.evictionHard, await parts.runtime.info())
+      for (const { condition } of found) lastSeen.set(condition, clock.monotonic())
+      if (!found[0]) return
+      const victim = await chooseVictim(parts, workers.filter(isEvictable), found[0].resource)
+      if (victim) evict(victim, found[0].message, true)
+    },
+    admit(pod) {
+      const conditions = pressure()
+      if (!conditions.length || isCritical(pod)) return undefined
+      const copes =
+        (pod.status?.qosClass ?? qosClassOf(pod)) !== 'BestEffort' ||
+        toleratesTaint(pod, { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' })
+      if (copes && !conditions.includes('DiskPressure')) return undefined
+      return { reason: 'Evicted', message: `Pod was rejected: The node had condition: [${conditions.join(' ')}]. ` }
+    },
+  }
+}
+
+const isCritical = (pod: Pod): boolean => isStaticPod(pod) || (pod.spec?.priority ?? 0) >= criticalPriority
+const isEvictable = ({ state }: PodWorker): boolean => !state.ending && !state.terminal && !isCritical(state.pod)
+
+async function exceededLimit(parts: KubeletParts, state: PodState): Promise<string | undefined> {
+  const podLimit = podLimits(state.pod)['ephemeral-storage']?.toString()
+  if (!podLimit && !state.pod.spec?.volumes?.some(({ emptyDir }) => emptyDir?.sizeLimit)) return undefined
+  const { volumes, containers, total } = await storageUsage(parts, state)
+  const exceeds = ({ bytes, limit }: { bytes: number; limit: string | undefined }) => bytesOf(limit) > 0 && bytes > bytesOf(limit)
+  const volume = volumes.find(exceeds)
+  if (volume) return `Usage of EmptyDir volume "${volume.name}" exceeds the limit "${volume.limit}". `
+  if (exceeds({ bytes: total, limit: podLimit }))
+    return `Pod ephemeral local storage usage exceeds the total limit of containers ${podLimit}. `
+  const container = containers.find(exceeds)
+  return container && `Container ${container.name} exceeded its local ephemeral storage limit "${container.limit}". `
+}
+
+/** A container uses its writable layer and its logs. The pod also uses its emptyDir volumes that are on disk. */
+async function storageUsage(parts: KubeletParts, state: PodState) {
+  const emptyDirs = (state.pod.spec?.volumes ?? []).filter(({ emptyDir }) => emptyDir)
+  const running = state.containers.filter(({ phase }) => phase === 'running')
+  const usage = await parts.runtime.diskUsage?.(
+    running.map(({ id = '' }) => id),
+    [
+      ...running.map(({ name }) => `${logDirectory(parts, state)}/${name}`),
+      ...emptyDirs.map(({ name }) => `${podDirectory(parts, state)}/volumes/${name}`),
+    ],
+  )
+  const containers = running.map(({ name }, i) => ({
+    name,
+    bytes: (usage?.containers[i] ?? 0) + (usage?.directories[i] ?? 0),
+    limit: containerSpec(state.pod, name)?.resources?.limits?.['ephemeral-storage'],
+  }))
+  const volumes = emptyDirs.map(({ name, emptyDir }, i) => ({
+    name,
+    bytes: usage?.directories[running.length + i] ?? 0,
+    limit: emptyDir?.sizeLimit,
+    onDisk: !emptyDir?.medium,
+  }))
+  return {
+    containers,
+    volumes,
+    total: [...containers, ...volumes.filter(({ onDisk }) => onDisk)].reduce((sum, { bytes }) => sum + bytes, 0),
+  }
+}
+
+function shortages(thresholds: NonNullable<KubeletConfig['evictionHard']>, info: RuntimeInfo): Shortage[] {
+  const signals = [
+    ['memory', 'MemoryPressure', thresholds['memory.available'], info.memoryBytes, info.availableMemoryBytes],
+    ['ephemeral-storage', 'DiskPressure', thresholds['nodefs.available'], info.ephemeralBytes, info.availableEphemeralBytes],
+  ] as const
+  return signals.flatMap(([resource, condition, threshold, capacity, available = capacity]) => {
+    // As upstream, 100% turns a threshold off.
+    const minimum = threshold?.endsWith('%') ? (capacity * (Number.parseFloat(threshold) % 100)) / 100 : bytesOf(threshold)
+    const message = `The node was low on resource: ${resource}. Threshold quantity: ${threshold}, available: ${Math.floor(available / 1024)}Ki. `
+    return available < minimum ? [{ resource, condition, message }] : []
+  })
+}
+
+/** Pods that use more than they request go first, then those of lower priority, then those with the larger excess. */
+async function chooseVictim(
+  parts: KubeletParts,
+  workers: readonly PodWorker[],
+  resource: Shortage['resource'],
+): Promise<PodWorker | undefined> {
+  const stats = resource === 'memory' ? await parts.runtime.stats() : undefined
+  const ranked = []
+  for (const worker of workers) {
+    const { pod } = worker.state
+    const used =
+      stats?.reduce((sum, each) => sum + (each.podUid === worker.uid ? each.memoryBytes : 0), 0) ??
+      (await storageUsage(parts, worker.state)).total
+    ranked.push({ worker, priority: pod.spec?.priority ?? 0, excess: used - Number(podRequests(pod)[resource]?.value() ?? 0) })
+  }
+  return ranked.sort((a, b) => Number(b.excess > 0) - Number(a.excess > 0) || a.priority - b.priority || b.excess - a.excess)[0]?.worker
+}

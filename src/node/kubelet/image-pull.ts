@@ -1,0 +1,63 @@
+/** Makes a pod's images available according to their pull policies, and records upstream's events (pkg/kubelet/images). */
+import type { Container, Pod } from '../../api/types/core-v1.js'
+import { CodedError, codeOf } from '../../base/errors.js'
+import { secrets } from '../../client/resources.js'
+import { credentialsFor } from '../../images/credentials.js'
+import { parseImage } from '../runtime/images.js'
+import type { PulledImage } from '../runtime/runtime.js'
+import { decodeText } from './environment.js'
+import type { KubeletParts } from './pod-actions.js'
+import { podReference } from './pod-state.js'
+
+export async function ensureImage(
+  parts: KubeletParts,
+  pod: Pod,
+  { image = '', imagePullPolicy, command = [] }: Pick<Container, 'image' | 'imagePullPolicy' | 'command'>,
+  record: (reason: string, message: string) => void,
+): Promise<PulledImage> {
+  const { runtime, context } = parts
+  const name = parseImage(image)
+  if (!name)
+    throw new CodedError(
+      'InvalidImageName',
+      `Failed to apply default image tag "${image}": couldn't parse image name "${image}": invalid reference format`,
+    )
+  const policy = imagePullPolicy ?? (name.tag === 'latest' ? 'Always' : 'IfNotPresent')
+  const present = policy === 'Always' ? undefined : await runtime.pullImage(image, command, { policy: 'Never' }).catch(ignoreAbsent)
+  if (present) {
+    record('Pulled', `Container image "${image}" already present on machine and can be accessed by the pod`)
+    return present
+  }
+  if (policy === 'Never') throw new CodedError('ErrImageNeverPull', `Container image "${image}" is not present with pull policy of Never`)
+  const credentials = credentialsFor(image, await dockerConfigs(parts, pod))
+  record('Pulling', `Pulling image "${image}"`)
+  const before = context.clock.monotonic()
+  const pulled = await runtime.pullImage(image, command, { policy: 'Always', credentials })
+  const ms = Math.round(context.clock.monotonic() - before)
+  const took = ms < 1000 ? `${ms}ms` : `${ms / 1000}s`
+  record('Pulled', `Successfully pulled image "${image}" in ${took} (${took} including waiting). Image size: ${pulled.sizeBytes} bytes.`)
+  return pulled
+}
+
+function ignoreAbsent(error: unknown): undefined {
+  if (codeOf(error) !== 'ErrImageNeverPull') throw error
+  return undefined
+}
+
+/** The texts of the pod's imagePullSecrets. A missing secret is reported, and the pull goes ahead without it. */
+async function dockerConfigs({ objects, recorder }: KubeletParts, pod: Pod): Promise<string[]> {
+  const texts: string[] = []
+  const missing: string[] = []
+  for (const { name } of pod.spec?.imagePullSecrets ?? []) {
+    if (!name) continue
+    const secret = await objects.get(secrets, pod.metadata.namespace ?? '', name).catch(() => undefined)
+    const encoded = secret?.data?.['.dockerconfigjson'] ?? secret?.data?.['.dockercfg']
+    if (encoded === undefined) missing.push(name)
+    else texts.push(decodeText(encoded))
+  }
+  if (missing.length) {
+    const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`
+    recorder.event(podReference(pod), 'Warning', 'FailedToRetrieveImagePullSecret', message)
+  }
+  return texts
+}

@@ -1,0 +1,122 @@
+/** The pods of one node: admits new pods and resizes, and keeps a worker for each pod. */
+import { formatTime, parseTime } from '../../api/meta/time.js'
+import type { Pod } from '../../api/types/core-v1.js'
+import type { RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
+import { judgePod, judgeResize, type Rejection } from './admission.js'
+import type { KubeletParts } from './pod-actions.js'
+import type { PodState, ResizeRefusal } from './pod-state.js'
+import { createPodWorker, type PodWorker } from './pod-worker.js'
+import { allocatedPod } from './resize.js'
+
+export interface PodManagerOptions {
+  readonly parts: KubeletParts
+  readonly info: RuntimeInfo
+  /** The runtime's state when the kubelet started. */
+  readonly found: RuntimeState
+  /** Admission checks besides those of admission.ts. */
+  admit(pod: Pod): Rejection | undefined
+  rereadNode(): Promise<void>
+}
+
+export class PodManager {
+  readonly workers = new Map<string, PodWorker>()
+  /** Pods that the cached Node rejects. They are checked again once the Node has been read afresh. */
+  readonly #rechecking = new Map<string, Pod>()
+  readonly #options: Omit<PodManagerOptions, 'found'>
+  /** The sandboxes and containers that no worker has adopted yet. */
+  #found: RuntimeState
+
+  constructor({ found, ...options }: PodManagerOptions) {
+    this.#options = options
+    this.#found = found
+  }
+
+  /** Handles a pod that was added or changed. */
+  update(pod: Pod): void {
+    const uid = pod.metadata.uid ?? ''
+    const worker = this.workers.get(uid)
+    if (worker) worker.dispatch({ type: 'spec', pod })
+    else if (this.#rechecking.has(uid)) this.#rechecking.set(uid, pod)
+    else if (!this.#admit(pod)) this.#startWorker(pod, undefined)
+    else {
+      this.#rechecking.set(uid, pod)
+      this.#options.parts.context.spawn('admission', async () => {
+        await this.#options.rereadNode()
+        const latest = this.#rechecking.get(uid)
+        if (this.#rechecking.delete(uid) && latest) this.#startWorker(latest, this.#admit(latest))
+      })
+    }
+  }
+
+  /** Handles a pod that is gone from the API. */
+  remove(uid: string): void {
+    this.#rechecking.delete(uid)
+    this.workers.get(uid)?.dispatch({ type: 'gone' })
+  }
+
+  /** Like remove(), but gives the pod its full grace period. */
+  terminate(uid: string): void {
+    const pod = this.workers.get(uid)?.state.pod
+    if (pod) {
+      const deletionTimestamp = formatTime(this.#options.parts.context.clock.now())
+      const deletionGracePeriodSeconds = Number(pod.spec?.terminationGracePeriodSeconds ?? 30)
+      this.update({ ...pod, metadata: { ...pod.metadata, deletionTimestamp, deletionGracePeriodSeconds } })
+    }
+    this.remove(uid)
+  }
+
+  find(namespace: string, name: string): PodWorker | undefined {
+    return [...this.workers.values()].findLast(({ state: { pod } }) => pod.metadata.name === name && pod.metadata.namespace === namespace)
+  }
+
+  /** Deferred resizes that rank higher and now fit get the room first, even if their own retry is not due yet. */
+  admitResize(state: PodState): ResizeRefusal | undefined {
+    if (!this.#options.info.resizes) return { reason: 'Infeasible', message: 'In-place pod resize is not supported on this node' }
+    const counted = new Map(this.#active().map((each) => [each, allocatedPod(each)]))
+    const check = (one: PodState) =>
+      judgeResize(
+        one.pod,
+        [...counted].flatMap(([other, pod]) => (other === one ? [] : [pod])),
+        this.#options.parts.node(),
+      )
+    const ahead = [...counted.keys()].filter(
+      (other) => other.resize?.refusal?.reason === 'Deferred' && compareResizes(other.pod, state.pod) < 0,
+    )
+    for (const other of ahead.sort((a, b) => compareResizes(a.pod, b.pod))) if (!check(other)) counted.set(other, other.pod)
+    return check(state)
+  }
+
+  #active(): PodState[] {
+    return [...this.workers.values()].map(({ state }) => state).filter(({ terminal }) => !terminal)
+  }
+
+  #admit(pod: Pod): Rejection | undefined {
+    const { parts, admit } = this.#options
+    const { uid, deletionTimestamp } = pod.metadata
+    const hasStarted =
+      (pod.status?.phase ?? 'Pending') !== 'Pending' || this.#found.sandboxes.some(({ config, ready }) => ready && config.uid === uid)
+    if (hasStarted || deletionTimestamp) return undefined
+    return admit(pod) ?? judgePod(pod, this.#active().map(allocatedPod), parts.node(), parts.config.allowedUnsafeSysctls)
+  }
+
+  #startWorker(pod: Pod, rejection: Rejection | undefined): void {
+    const { parts, info } = this.#options
+    const uid = pod.metadata.uid ?? ''
+    const found = this.#found
+    this.#found = {
+      sandboxes: found.sandboxes.filter(({ config }) => config.uid !== uid),
+      containers: found.containers.filter(({ podUid }) => podUid !== uid),
+    }
+    const worker = createPodWorker({ parts, pod, found, info, forgotten: () => void this.workers.delete(uid) })
+    this.workers.set(uid, worker)
+    worker.dispatch(rejection ? { type: 'rejected', ...rejection } : { type: 'spec', pod })
+  }
+}
+
+/** Higher priority first, then Guaranteed pods, then the longest wait (pkg/kubelet/allocation). */
+function compareResizes(a: Pod, b: Pod): number {
+  const guaranteed = ({ status }: Pod) => Number(status?.qosClass === 'Guaranteed')
+  const pendingSince = ({ status }: Pod) =>
+    parseTime(status?.conditions?.find(({ type }) => type === 'PodResizePending')?.lastTransitionTime ?? '') ?? Number.MAX_SAFE_INTEGER
+  return (b.spec?.priority ?? 0) - (a.spec?.priority ?? 0) || guaranteed(b) - guaranteed(a) || pendingSince(a) - pendingSince(b)
+}

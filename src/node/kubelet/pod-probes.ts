@@ -1,0 +1,68 @@
+/** Keeps one probe loop running for each probe that a pod's containers need in their current state. */
+import type { Container, Probe } from '../../api/types/core-v1.js'
+import type { KubeletParts } from './pod-actions.js'
+import { type ContainerRecord, containerReference, containerSpec, type PodEvent, type PodState } from './pod-state.js'
+import { type ProbeLoop, runProbe, startProbeLoop } from './probes.js'
+
+const titles = { startup: 'Startup', liveness: 'Liveness', readiness: 'Readiness' } as const
+type ProbeKind = keyof typeof titles
+
+export interface PodProbes {
+  /** Starts and stops loops to match the pod's state. */
+  update(): void
+  stop(): void
+}
+
+export function createPodProbes(parts: KubeletParts, state: PodState, dispatch: (event: PodEvent) => void): PodProbes {
+  const loops = new Map<string, ProbeLoop>()
+  function start(record: ContainerRecord, container: Container, kind: ProbeKind, probe: Probe): ProbeLoop {
+    const { clock } = parts.context
+    const { name, id = '' } = record
+    const warn = (reason: string, text: string) =>
+      parts.recorder.event(containerReference(state, name), 'Warning', reason, `${titles[kind]} probe ${text}`)
+    const loop = startProbeLoop({
+      clock,
+      probe,
+      ageMs: Math.max(0, clock.now() - (record.startedAt ?? 0)),
+      eager: kind !== 'liveness',
+      async ask() {
+        const answer = await runProbe(probe, { container, containerId: id, podIp: state.ip ?? parts.nodeIp }, parts)
+        if (answer.ok && answer.message.startsWith('Probe terminated redirects')) warn('ProbeWarning', `warning: ${answer.message}`)
+        return answer
+      },
+      verdict(healthy) {
+        if (healthy && parts.prober.alwaysSucceeds) loop.cancel()
+        if (kind === 'readiness' ? record.ready === healthy : kind === 'liveness' && healthy) return
+        dispatch({ type: 'probe', name, id, probe: kind, healthy })
+      },
+      failed: (message) => warn('Unhealthy', `failed: ${message}`),
+    })
+    return loop
+  }
+  return {
+    update() {
+      const unneeded = new Map(loops)
+      for (const record of state.containers)
+        for (const kind of activeProbes(state, record)) {
+          const spec = containerSpec(state.pod, record.name)
+          const probe = spec?.[`${kind}Probe`]
+          const key = `${record.id}/${kind}`
+          if (probe && !unneeded.delete(key)) loops.set(key, start(record, spec, kind, probe))
+        }
+      for (const [key, loop] of unneeded) {
+        loop.cancel()
+        loops.delete(key)
+      }
+    },
+    stop() {
+      for (const loop of loops.values()) loop.cancel()
+    },
+  }
+}
+
+/** A terminating pod is still probed for readiness, so that it can leave its Services, but is never restarted by a probe. */
+function activeProbes({ ending }: PodState, { phase, hookPending, started }: ContainerRecord): ProbeKind[] {
+  if (ending) return started && (phase === 'running' || phase === 'stopping') ? ['readiness'] : []
+  if (phase !== 'running' || hookPending) return []
+  return started ? ['liveness', 'readiness'] : ['startup']
+}

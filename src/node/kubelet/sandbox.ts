@@ -1,0 +1,120 @@
+/** Creates a pod's sandbox: its address, hostname, DNS files, namespaces and pod-level limits. */
+import type { Pod } from '../../api/types/core-v1.js'
+import type { RuntimeClass } from '../../api/types/node-v1.js'
+import { resourceType } from '../../client/resources.js'
+import { hostsFile, podHostname } from '../network/loopback.js'
+import { clusterSearches, formatResolvConf, parseResolvConf, podResolving, wantsClusterDns } from '../network/resolv-conf.js'
+import type { NamespaceModes, RuntimeInfo, SandboxConfig } from '../runtime/runtime.js'
+import { portMappings, sysctlName } from './admission.js'
+import { containerLabels } from './container-config.js'
+import { type KubeletParts, podDirectory } from './pod-actions.js'
+import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
+import { sandboxResources } from './pod-resources.js'
+import { type PodState, podReference } from './pod-state.js'
+import { allocatedPod } from './resize.js'
+
+const runtimeClasses = resourceType<RuntimeClass>('node.k8s.io/v1', 'runtimeclasses', 'RuntimeClass', false)
+const defaultDomain = 'cluster.local'
+const maxHostnameLength = 64
+
+export async function runSandbox(parts: KubeletParts, state: PodState, attempt: number): Promise<{ id: string; ip: string }> {
+  const { pod } = state
+  const { config } = parts
+  const info = await parts.runtimeInfo()
+  const hostNetwork = pod.spec?.hostNetwork ?? false
+  const ip = hostNetwork ? parts.nodeIp : (state.ip ?? parts.addresses.allocate())
+  if (ip === undefined) throw new Error(`no IP addresses available in range set: ${config.podCidr}`)
+  if (!hostNetwork) parts.addresses.take(ip)
+  const directory = podDirectory(parts, state)
+  const { sysctls } = pod.spec?.securityContext ?? {}
+  try {
+    const id = await parts.runtime.runSandbox({
+      node: config.node,
+      namespace: pod.metadata.namespace ?? '',
+      name: pod.metadata.name,
+      uid: pod.metadata.uid ?? '',
+      attempt,
+      hostNetwork,
+      ip,
+      hostname: hostNetwork ? config.node : kernelHostname(pod, config.clusterDomain ?? defaultDomain),
+      hostsFile: await writeHosts(parts, pod, ip, `${directory}/etc-hosts`),
+      ...(await writeResolvConf(parts, pod, `${directory}/resolv.conf`)),
+      ...(await runtimeHandler(parts, pod, info)),
+      ...(sysctls ? { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])) } : {}),
+      ...(state.allocated ? { resources: sandboxResources(allocatedPod(state)) } : {}),
+      namespaces: namespaceModes(pod, info),
+      portMappings: portMappings(pod),
+      labels: containerLabels(pod, 'POD'),
+    })
+    for (const message of describeUnsupported(unsupportedFields(pod, info)))
+      parts.recorder.event(podReference(pod), 'Warning', 'UnsupportedField', message)
+    parts.hostPorts.open(pod, ip)
+    return { id, ip }
+  } catch (error) {
+    if (!hostNetwork && state.ip !== ip) parts.addresses.release(ip)
+    throw error
+  }
+}
+
+function namespaceModes({ spec }: Pod, info: RuntimeInfo): NamespaceModes {
+  const shared = spec?.shareProcessNamespace && hasFeature(info, 'sharedProcessNamespace')
+  return {
+    pid: spec?.hostPID && hasFeature(info, 'hostPID') ? 'node' : shared ? 'pod' : 'container',
+    ipc: spec?.hostIPC && hasFeature(info, 'hostIPC') ? 'node' : 'pod',
+    user: spec?.hostUsers === false && hasFeature(info, 'userNamespaces') ? 'pod' : 'node',
+  }
+}
+
+/** A RuntimeClass usually asks for stronger isolation, so on oci an unknown handler is an error and not just a warning. */
+async function runtimeHandler(parts: KubeletParts, pod: Pod, info: RuntimeInfo): Promise<Pick<SandboxConfig, 'runtimeHandler'>> {
+  const name = pod.spec?.runtimeClassName
+  if (!name || !info.features) return {}
+  const found = await parts.objects.get(runtimeClasses, '', name)
+  if (found && info.handlers?.includes(found.handler)) return { runtimeHandler: found.handler }
+  const cause = found ? `no runtime for "${found.handler}" is configured` : `RuntimeClass "${name}" not found`
+  const message = `Cannot apply spec.runtimeClassName: ${cause}`
+  if (parts.config.runtime === 'oci') throw new Error(message)
+  parts.recorder.event(podReference(pod), 'Warning', 'UnsupportedField', message)
+  return {}
+}
+
+function kernelHostname(pod: Pod, clusterDomain: string): string {
+  if (!pod.spec?.setHostnameAsFQDN || !pod.spec.subdomain) return podHostname(pod)
+  const fqdn = `${podHostname(pod)}.${pod.spec.subdomain}.${pod.metadata.namespace}.svc.${clusterDomain}`
+  if (fqdn.length <= maxHostnameLength) return fqdn
+  throw new Error(
+    `failed to construct FQDN from pod hostname and cluster domain, FQDN ${fqdn} is too long (${maxHostnameLength} characters is the max, ${fqdn.length} characters requested)`,
+  )
+}
+
+async function writeHosts({ config, volumes }: KubeletParts, pod: Pod, ip: string, file: string): Promise<string> {
+  const { spec } = pod
+  if (spec?.hostNetwork) {
+    const aliases = (spec.hostAliases ?? []).map((alias) => `${[alias.ip, ...(alias.hostnames ?? [])].join('\t')}\n`).join('')
+    const added = aliases && `\n# Entries added by HostAliases.\n${aliases}`
+    await volumes.writeFile(file, `# Kubernetes-managed hosts file (host network).\n${await volumes.readFile('/etc/hosts')}${added}`)
+  } else {
+    // An overridden hostname is complete: the subdomain is not appended to it.
+    const named = spec?.hostnameOverride ? { ...pod, spec: { ...spec, subdomain: undefined } } : pod
+    await volumes.writeFile(file, hostsFile(named, ip, config.clusterDomain ?? defaultDomain, config.runtime === 'oci' ? '127.0.0.1' : ip))
+  }
+  return file
+}
+
+async function writeResolvConf(
+  { config, volumes }: KubeletParts,
+  pod: Pod,
+  file: string,
+): Promise<Pick<SandboxConfig, 'resolvConfFile' | 'names'>> {
+  const { clusterDns, clusterDomain = defaultDomain, nameServer } = config
+  const cluster = { clusterDns, clusterDomain, ...(config.runtime === 'oci' && clusterDns ? { hostResolver: clusterDns } : {}) }
+  const resolving = podResolving(pod, parseResolvConf(await volumes.readFile('/etc/resolv.conf')), cluster)
+  const hasFile = resolving.nameservers.length > 0
+  if (hasFile) await volumes.writeFile(file, formatResolvConf(resolving))
+  return {
+    ...(hasFile ? { resolvConfFile: file } : {}),
+    ...(nameServer && wantsClusterDns(pod)
+      ? { names: { server: nameServer, searches: clusterSearches(pod, clusterDomain), inFile: clusterDns !== undefined } }
+      : {}),
+  }
+}
