@@ -1,7 +1,7 @@
 /**
  * The API server as an actor: the half that stores objects behind the half that judges requests, at two doors: HTTPS for
  * the world (the Listener port) and messages for the cast. It listens as soon as it has started; requests for objects
- * wait until the mirror of the store is filled.
+ * wait until the watch cache of the store is filled.
  */
 
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
@@ -18,16 +18,16 @@ import { createSecretTokens } from './authn/secret-tokens.js'
 import { userOfSender } from './authn/sender.js'
 import { bootstrapPolicy, dnsPolicy, podNetworkPolicy } from './authz/bootstrap-policy.js'
 import { escalationPlugin } from './authz/escalation-plugin.js'
+import { defaultStorageClass } from './bootstrap/default-storage-class.js'
 import type { ApiServerConfig } from './config.js'
-import type { CreateCrypto } from './crypto.js'
-import { defaultStorageClass } from './default-storage-class.js'
-import { behindDoor } from './door.js'
-import { accessWebhooks, type ExtraPorts, shownSettings, storeInTheClear, tokenAuthenticators } from './extras.js'
 import { flowControlObjects } from './flowcontrol/bootstrap-objects.js'
-import { createFront, createIdentity, type Identity } from './front.js'
-import { type ProcessUsage, storedBytes } from './gauges.js'
-import type { CreateHeaderCompression, Incoming, Listener, Reply } from './listener.js'
-import type { Pipeline } from './pipeline.js'
+import { type ProcessUsage, storedBytes } from './metrics/gauges.js'
+import { accessWebhooks, type ExtraPorts, shownSettings, storeInTheClear, tokenAuthenticators } from './optional-features.js'
+import { withBrowserHeaders } from './pipeline/cors.js'
+import { createFront, createIdentity, type Identity } from './pipeline/front.js'
+import type { Pipeline } from './pipeline/pipeline.js'
+import type { CreateCrypto } from './ports/crypto.js'
+import type { CreateHeaderCompression, Incoming, Listener, Reply } from './ports/listener.js'
 import type { ApiFrame, ApiRequest, ApiResponse, ApiServerProtocol } from './protocol.js'
 import type { AccessQuestion } from './resource/resources.js'
 import { createResources, type ResourceSettings } from './resource/resources.js'
@@ -60,7 +60,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const chance = context.random.fork('goaway')
     const listening = await ports.listener?.listen({
       ...config,
-      serve: behindDoor((incoming) => (pipeline as Pipeline).serve(incoming), config, context.ids),
+      serve: withBrowserHeaders((incoming) => (pipeline as Pipeline).serve(incoming), config, context.ids),
       onUnsent: (error) => context.log.error('a reply could not be sent', { error: messageOf(error) }),
       ...(goawayChance > 0 ? { dismisses: () => chance.chance(goawayChance) } : {}),
     })

@@ -10,7 +10,7 @@ import type { FrontProxySettings, JwtAuthenticator, StaticToken, TokenWebhookSet
 import type { AuthorizerSettings } from './authz/protocol.js'
 import type { EncryptionSettings } from './encryption/protocol.js'
 import type { FlowControlSettings } from './flowcontrol/protocol.js'
-import type { NamedCertificate } from './listener.js'
+import type { NamedCertificate } from './ports/listener.js'
 
 /** One request in HTTP's terms. Header names are lower case. */
 export interface ApiRequest {

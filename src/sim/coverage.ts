@@ -3,7 +3,7 @@
  * there is and never happened. A sweep that is green and never saw a candidate refuse an append proves less than it seems to
  * (activity coverage, as Coyote has it; "sometimes" assertions, as Antithesis calls them). Nothing of it costs a run that is not asked for it.
  */
-import { requestInfo } from '../apiserver/router.js'
+import { requestInfo } from '../apiserver/pipeline/router.js'
 import type { ChaosResult } from '../chaos/result.js'
 import type { Instance } from '../kernel/behaviour.js'
 import type { Protocol } from '../kernel/protocol.js'

@@ -2,7 +2,7 @@
  * The Crypto port without cryptography: signatures that a seed decides, good for telling our own tokens from others' and
  * for nothing else. Real signatures differ on every call, which would make no two runs alike.
  */
-import type { Claims, Crypto, TokenKeys } from '../apiserver/crypto.js'
+import type { Claims, Crypto, TokenKeys } from '../apiserver/ports/crypto.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()

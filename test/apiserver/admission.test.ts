@@ -1,6 +1,6 @@
 /** Admission: what it fills in and what it refuses, in upstream's words. */
 import t from 'tap'
-import type { User } from '../../src/apiserver/request.js'
+import type { User } from '../../src/apiserver/pipeline/request.js'
 import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
 
 const pods = '/api/v1/namespaces/default/pods'

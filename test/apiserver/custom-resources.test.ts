@@ -1,7 +1,7 @@
 /** Custom resources as their definitions have them: what is kept, filled in, refused and shown, and what becomes of both. */
 import t, { type Test } from 'tap'
 import { aggregatedDiscovery } from '../../src/api/discovery/documents.js'
-import { tableOf } from '../../src/apiserver/table.js'
+import { tableOf } from '../../src/apiserver/response/table.js'
 import {
   conditionOf,
   type DefinitionOptions,

@@ -6,7 +6,7 @@ import { disabledTables } from '../../src/api/generated/disabled.js'
 import { builtinRegistry } from '../../src/api/registry.js'
 import type { Authorizer } from '../../src/apiserver/authz/authorizer.js'
 import { createAuthorizer } from '../../src/apiserver/authz/rbac.js'
-import type { User } from '../../src/apiserver/request.js'
+import type { User } from '../../src/apiserver/pipeline/request.js'
 import { saidOf, sectionsOf } from '../support/recorded.js'
 import { createResourceWorld, patchHeaders } from '../support/resource-world.js'
 

@@ -4,8 +4,8 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants, ty
 import { connect as connectTls } from 'node:tls'
 import { type Test, test } from 'tap'
 import { httpListener } from '../../src/apiserver/drivers/http.js'
-import type { Incoming, Listening, ListenOptions, Reply } from '../../src/apiserver/listener.js'
-import { warningHeaders } from '../../src/apiserver/warnings.js'
+import { warningHeaders } from '../../src/apiserver/pipeline/warnings.js'
+import type { Incoming, Listening, ListenOptions, Reply } from '../../src/apiserver/ports/listener.js'
 import { Feed, later, over } from '../../src/base/feed.js'
 import { createPki } from '../../src/cluster/drivers/pki.js'
 

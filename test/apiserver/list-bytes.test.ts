@@ -1,8 +1,8 @@
 /** Lists that are made of the bytes of earlier ones say what those do that are made anew. */
 import fc from 'fast-check'
 import t from 'tap'
-import { listBytes } from '../../src/apiserver/list-bytes.js'
-import type { Served } from '../../src/apiserver/request.js'
+import type { Served } from '../../src/apiserver/pipeline/request.js'
+import { listBytes } from '../../src/apiserver/response/list-bytes.js'
 
 const seed = Number(process.env['TROUPE_SEED'] ?? Math.floor(Math.random() * 2 ** 31))
 t.comment(`seed ${seed}`)

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../src/api/meta/object.js'
 import type { GroupResource } from '../../src/api/meta/status.js'
 import type { PolicyRule } from '../../src/apiserver/authz/authorizer.js'
 import { createNodeAuthorizer } from '../../src/apiserver/authz/node-authorizer.js'
-import type { Change, Lookup } from '../../src/apiserver/resource/lookup.js'
+import type { Change, Lookup } from '../../src/apiserver/watch-cache/lookup.js'
 import { adminToken, createFrontWorld } from '../support/front-world.js'
 
 // biome-ignore lint/suspicious/noExplicitAny: objects are put together field by field

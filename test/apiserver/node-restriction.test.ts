@@ -1,7 +1,7 @@
 /** What a kubelet may write, and whom certificates may be asked for, in upstream's words. */
 import t from 'tap'
 import { CertificateRequestError, certificateSubjectOf } from '../../src/api/meta/certificate-request.js'
-import type { User } from '../../src/apiserver/request.js'
+import type { User } from '../../src/apiserver/pipeline/request.js'
 import { createRequest } from '../support/certificate-request.js'
 import { createResourceWorld, type Loose, type ResourceWorld } from '../support/resource-world.js'
 

@@ -1,7 +1,7 @@
 /** What the server tells of its requests, in Prometheus' text. */
 import t from 'tap'
-import { createRequestMetrics } from '../../src/apiserver/metrics.js'
-import { requestInfo } from '../../src/apiserver/router.js'
+import { createRequestMetrics } from '../../src/apiserver/metrics/requests.js'
+import { requestInfo } from '../../src/apiserver/pipeline/router.js'
 import { createMetrics } from '../../src/telemetry/metrics.js'
 import { until } from '../support/cluster.js'
 import { createFrontWorld } from '../support/front-world.js'

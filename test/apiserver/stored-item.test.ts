@@ -1,6 +1,6 @@
 /** One stored object as everybody reads it. */
 import t from 'tap'
-import { StoredItem } from '../../src/apiserver/resource/stored-item.js'
+import { StoredItem } from '../../src/apiserver/watch-cache/stored-item.js'
 
 const itemOf = (metadata: object, rest: object = {}) => {
   const text = JSON.stringify({ kind: 'Event', apiVersion: 'v1', metadata, ...rest })

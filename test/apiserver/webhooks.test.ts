@@ -1,7 +1,7 @@
 /** Admission webhooks, by what they are asked and what becomes of their answers; the network is played. */
 import t from 'tap'
 import type { RemoteEndpoint } from '../../src/apiserver/authn/protocol.js'
-import type { Outbound, OutboundRequest } from '../../src/apiserver/outbound.js'
+import type { Outbound, OutboundRequest } from '../../src/apiserver/ports/outbound.js'
 import { sleep } from '../../src/base/clock.js'
 import { CodedError } from '../../src/base/errors.js'
 import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'

@@ -76,7 +76,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       '^src/raft/types[.]ts$',
       '^src/node/runtime/(simulated|runtime)[.]ts$',
       // The router's reading of a path, so that who reads along knows requests as the faults at the API mean them.
-      '^src/apiserver/(crypto|listener|router|encryption/ciphers)[.]ts$',
+      '^src/apiserver/(ports/(crypto|listener)|pipeline/router|encryption/ciphers)[.]ts$',
       '^src/node/kubelet/simulated[.]ts$',
       '^src/node/network/forwarder[.]ts$',
     ],

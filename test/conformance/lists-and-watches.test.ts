@@ -1,6 +1,6 @@
 /** What the conformance tests of sig-api-machinery demand of lists in chunks, Tables and watches (chunking.go, table_conversion.go, watch.go). */
 import t, { type Test } from 'tap'
-import { negotiate } from '../../src/apiserver/negotiation.js'
+import { negotiate } from '../../src/apiserver/response/negotiation.js'
 import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
 
 const merge = patchHeaders('merge')

@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events'
 import { ApiError } from '../../src/api/meta/status.js'
 import { openApiV3 } from '../../src/api/openapi/v3.js'
-import type { Answer, ServedEvent } from '../../src/apiserver/request.js'
+import type { Answer, ServedEvent } from '../../src/apiserver/pipeline/request.js'
 import { sleep } from '../../src/base/clock.js'
 import { createIds } from '../../src/base/ids.js'
 import { silentLogger } from '../../src/base/log.js'

@@ -5,7 +5,7 @@
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Compare, Operation } from '../../store/protocol.js'
-import type { Annotate, ApiCall, User } from '../request.js'
+import type { Annotate, ApiCall, User } from '../pipeline/request.js'
 
 /** The options of a write as its client gave them. */
 export interface OperationOptions {

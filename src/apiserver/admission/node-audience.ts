@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/types/core-v1.js'
 import type { CSIDriver } from '../../api/types/storage-v1.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes } from './attributes.js'
 import type { AdmissionWorld } from './plugin.js'
 

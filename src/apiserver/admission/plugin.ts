@@ -4,8 +4,8 @@ import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { GroupResource } from '../../api/meta/status.js'
 import type { Ids } from '../../base/ids.js'
-import type { Lookup } from '../resource/lookup.js'
 import type { AccessQuestion } from '../resource/options.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes } from './attributes.js'
 
 export interface AdmissionWorld {
@@ -16,7 +16,7 @@ export interface AdmissionWorld {
   readonly authorize: (question: AccessQuestion) => boolean
   /** Feature gates that are on though they are off by default. */
   readonly gatesOn: readonly string[]
-  /** How an object of the mirror is written back within another write's transaction: its key, its new value and the revision that it must still have. */
+  /** How an object of the watch cache is written back within another write's transaction: its key, its new value and the revision that it must still have. */
   readonly rewrite: (
     resource: GroupResource,
     object: KubeObject,

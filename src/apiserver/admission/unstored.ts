@@ -3,7 +3,7 @@
  * plugins have nothing to say of them; webhooks and policies may (apiserver/pkg/endpoints/handlers ConnectResource).
  */
 import type { KubeObject } from '../../api/meta/object.js'
-import type { ApiCall, ResourceTarget } from '../request.js'
+import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { requestAttributes } from '../resource/request-attributes.js'
 import type { Attributes } from './attributes.js'
 import type { AdmissionChain } from './chain.js'

@@ -6,9 +6,9 @@
 import { formatTime } from '../../api/meta/time.js'
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.js'
 import type { APIService } from '../../api/types/apiregistration-v1.js'
-import { createAbsent, planned } from '../bootstrap.js'
-import { attend } from '../due.js'
-import type { Outbound } from '../outbound.js'
+import { createAbsent, planned } from '../bootstrap/bootstrap.js'
+import { attend } from '../bootstrap/reconcile-queue.js'
+import type { Outbound } from '../ports/outbound.js'
 import { removeObject, writeCondition } from '../resource/own-writes.js'
 import type { World } from '../resource/world.js'
 import { type AvailabilityPorts, availabilityOf } from './availability.js'
@@ -34,7 +34,7 @@ export interface AttendOptions {
   readonly servers: ExtensionServers
 }
 
-/** Begins, by Context.spawn. Called when the mirror is filled. */
+/** Begins, by Context.spawn. Called when the watch cache is filled. */
 export function attendApiServices(world: World, options: AttendOptions): void {
   const { context, lookup } = world
   const ports: AvailabilityPorts = { lookup, random: context.random.fork('api-services'), outbound: options.outbound }

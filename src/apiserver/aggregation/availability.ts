@@ -6,9 +6,9 @@ import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { messageOf } from '../../base/errors.js'
 import type { Random } from '../../base/random.js'
-import { type NetworkAddress, type Outbound, reasonOf } from '../outbound.js'
-import type { Lookup } from '../resource/lookup.js'
-import { serviceAddress, slicesOf } from '../service-address.js'
+import { serviceAddress, slicesOf } from '../egress/service-address.js'
+import { type NetworkAddress, type Outbound, reasonOf } from '../ports/outbound.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import { type ExtensionServer, userHeaders } from './extension-server.js'
 
 export interface Availability {

@@ -12,9 +12,9 @@ import type {
 } from '../../api/discovery/documents.js'
 import { apiVersionOf } from '../../api/meta/object.js'
 import type { Random } from '../../base/random.js'
-import type { Outbound } from '../outbound.js'
-import type { Lookup } from '../resource/lookup.js'
-import { serviceAddress } from '../service-address.js'
+import { serviceAddress } from '../egress/service-address.js'
+import type { Outbound } from '../ports/outbound.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import { type ExtensionServer, userHeaders } from './extension-server.js'
 import { groupPriorityOf } from './local-services.js'
 

@@ -2,9 +2,9 @@
 import type { APIService } from '../../api/types/apiregistration-v1.js'
 import { textOfBase64 } from '../../base/bytes.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
-import type { HeaderValues } from '../outbound.js'
-import type { User } from '../request.js'
-import type { ServicePort } from '../service-address.js'
+import type { ServicePort } from '../egress/service-address.js'
+import type { User } from '../pipeline/request.js'
+import type { HeaderValues } from '../ports/outbound.js'
 
 /** By which extension servers know this one; both PEM. They are told who vouches for it by a ConfigMap. */
 export interface ProxyClient {

@@ -2,7 +2,7 @@
 import type { ApiVersionDiscovery } from '../../api/discovery/documents.js'
 import type { OtherDocuments } from '../../api/openapi/compile.js'
 import type { APIService } from '../../api/types/apiregistration-v1.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import type { DiscoveredServer } from './discovery.js'
 import { type ExtensionServer, extensionServerOf, type ProxyClient } from './extension-server.js'
 
@@ -18,7 +18,7 @@ export class ExtensionServers {
     this.#client = client
   }
 
-  /** Called when the mirror is filled. */
+  /** Called when the watch cache is filled. */
   follow(lookup: Lookup): void {
     for (const object of lookup.list(apiServices)) this.#take(object as unknown as APIService)
     lookup.subscribe(apiServices, ({ type, object }) => {

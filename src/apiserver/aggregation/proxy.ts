@@ -3,12 +3,12 @@
  * (kube-aggregator's pkg/apiserver/handler_proxy.go).
  */
 import type { Random } from '../../base/random.js'
-import type { Forwarding } from '../forwarding.js'
-import type { ByteDuplex, Incoming, Reply } from '../listener.js'
-import { type HeaderValues, type NetworkAddress, reasonOf } from '../outbound.js'
-import type { User } from '../request.js'
-import type { Lookup } from '../resource/lookup.js'
-import { serviceAddress } from '../service-address.js'
+import { serviceAddress } from '../egress/service-address.js'
+import type { User } from '../pipeline/request.js'
+import type { Forwarding } from '../ports/forwarding.js'
+import type { ByteDuplex, Incoming, Reply } from '../ports/listener.js'
+import { type HeaderValues, type NetworkAddress, reasonOf } from '../ports/outbound.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import { hostOf } from './availability.js'
 import { type ExtensionServer, userHeaders } from './extension-server.js'
 

@@ -13,8 +13,8 @@ import { type FieldPath, field, invalid, invalidObject } from '../../api/validat
 import type { Context } from '../../kernel/context.js'
 import type { Compare, Operation } from '../../store/protocol.js'
 import { keyOf, type StorageOf } from '../resource/keys.js'
-import type { Mirror } from '../resource/mirror.js'
 import { storedText } from '../resource/wire-form.js'
+import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { type AddressRange, addressAt, addressRange, givesAddress, pickPlace } from './addresses.js'
 import type { Allocation, Claim } from './allocation.js'
 import { chooseFamilies, type Family, keepsFamilies } from './service-families.js'
@@ -35,7 +35,7 @@ export const nodePortStorage: StorageOf = { storage: 'ranges/servicenodeports', 
 
 export interface ServiceAllocationOptions {
   readonly context: Pick<Context, 'random' | 'ids' | 'clock'>
-  readonly mirror: Mirror
+  readonly watchCache: WatchCache
   /** The kind IPAddress. */
   readonly addresses: Kind
   /** The kind ServiceCIDR: ranges beside the configured ones. */
@@ -140,9 +140,9 @@ class ServiceClaim {
   }
 
   #ranges(): AddressRange[] {
-    const { mirror, ranges, serviceCidrs } = this.#options
-    const more = mirror
-      .shelf(ranges)
+    const { watchCache, ranges, serviceCidrs } = this.#options
+    const more = watchCache
+      .resource(ranges)
       .range('', '\uffff')
       .flatMap(({ object }) => {
         const cidrs = (object.spec as { cidrs?: readonly string[] } | undefined)?.cidrs ?? []
@@ -191,7 +191,7 @@ class ServiceClaim {
     return (
       this.#pending?.addresses.has(address) ||
       this.#picked.addresses.includes(address) ||
-      this.#options.mirror.shelf(this.#options.addresses).get(this.#addressKey(address)) !== undefined
+      this.#options.watchCache.resource(this.#options.addresses).get(this.#addressKey(address)) !== undefined
     )
   }
   #hold(address: string): string {
@@ -258,7 +258,7 @@ class ServiceClaim {
     return (
       this.#pending?.ports.has(port) ||
       this.#picked.ports.includes(port) ||
-      this.#options.mirror.shelf(nodePortStorage).get(portKey(port)) !== undefined
+      this.#options.watchCache.resource(nodePortStorage).get(portKey(port)) !== undefined
     )
   }
   #holdPort(port: number): number {

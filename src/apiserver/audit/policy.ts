@@ -1,6 +1,6 @@
 /** How much of a request is recorded: the first rule of the policy that fits decides (apiserver/pkg/audit/policy/checker.go). */
-import type { User } from '../request.js'
-import type { RequestInfo } from '../router.js'
+import type { User } from '../pipeline/request.js'
+import type { RequestInfo } from '../pipeline/router.js'
 import type { AuditGroupResources, AuditLevel, AuditPolicy, AuditRule, AuditStage } from './protocol.js'
 
 export interface AuditVerdict {

@@ -3,7 +3,7 @@ import { exactJson } from '../../api/codec/exact-json.js'
 import type { Clock } from '../../base/clock.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { Outbound } from '../outbound.js'
+import type { Outbound } from '../ports/outbound.js'
 import type { AuditSink } from './backend.js'
 import type { AuditWebhookSettings } from './protocol.js'
 

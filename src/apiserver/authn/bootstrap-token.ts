@@ -3,9 +3,9 @@
  * kube-system (plugin/pkg/auth/authenticator/token/bootstrap).
  */
 import type { Clock } from '../../base/clock.js'
-import type { Crypto } from '../crypto.js'
-import type { User } from '../request.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { User } from '../pipeline/request.js'
+import type { Crypto } from '../ports/crypto.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 
 const tokenForm = /^([a-z0-9]{6})\.([a-z0-9]{16})$/
 const extraGroupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/

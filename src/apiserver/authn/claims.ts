@@ -5,8 +5,8 @@
 import { type AuthenticationExpression, authenticationExpression, evaluate, textsOf } from '../../api/cel/authentication.js'
 import { Fault } from '../../api/cel/values.js'
 import { assert } from '../../base/assert.js'
-import type { Claims } from '../crypto.js'
-import type { User } from '../request.js'
+import type { User } from '../pipeline/request.js'
+import type { Claims } from '../ports/crypto.js'
 import type { ClaimValidationRule, JwtAuthenticator, PrefixedClaimOrExpression } from './protocol.js'
 import { credentialIdKey } from './user.js'
 

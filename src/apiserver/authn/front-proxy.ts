@@ -2,8 +2,9 @@
  * A proxy in front of the server has found out who asks, and says so in headers. It is believed when its own certificate is
  * vouched for by the CA of front proxies and bears an allowed name (authentication/request/headerrequest).
  */
-import type { ClientCertificate } from '../listener.js'
-import type { User } from '../request.js'
+
+import type { User } from '../pipeline/request.js'
+import type { ClientCertificate } from '../ports/listener.js'
 import type { FrontProxySettings } from './protocol.js'
 
 export interface Spoken {

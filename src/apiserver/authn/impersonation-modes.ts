@@ -7,7 +7,7 @@ import { field } from '../../api/validation/field-path.js'
 import { isDns1123Subdomain } from '../../api/validation/names.js'
 import type { Attributes, Authorizer } from '../authz/authorizer.js'
 import { forbiddenRequest } from '../authz/forbidden.js'
-import type { User } from '../request.js'
+import type { User } from '../pipeline/request.js'
 import { anonymousUser, authenticated, mastersGroup, serviceAccountGroups, splitServiceAccount, unauthenticatedGroup } from './user.js'
 
 /** Who a request acts as. */

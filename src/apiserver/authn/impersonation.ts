@@ -1,8 +1,8 @@
 /** Impersonation: acting as somebody else, as headers ask for it (apiserver/pkg/endpoints/filters/impersonation). */
 import { ApiError, badRequest } from '../../api/meta/status.js'
 import type { Attributes, Authorizer } from '../authz/authorizer.js'
-import type { Incoming } from '../listener.js'
-import type { User } from '../request.js'
+import type { User } from '../pipeline/request.js'
+import type { Incoming } from '../ports/listener.js'
 import { type Impersonated, type ImpersonationMode, impersonationModes } from './impersonation-modes.js'
 
 const extraPrefix = 'impersonate-extra-'

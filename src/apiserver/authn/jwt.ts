@@ -1,6 +1,6 @@
 /** What authenticators of tokens share: the issuer that a JWT names, and what they answer. */
 import type { KubeObject } from '../../api/meta/object.js'
-import type { User } from '../request.js'
+import type { User } from '../pipeline/request.js'
 
 export interface TokenVerdict {
   readonly user: User

@@ -4,8 +4,8 @@
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Clock } from '../../base/clock.js'
-import type { Claims, Crypto } from '../crypto.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { Claims, Crypto } from '../ports/crypto.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import { isLive, type TokenVerdict } from './jwt.js'
 import type { SecretTokens } from './secret-tokens.js'
 import { serviceAccountGroups, serviceAccountUserName } from './user.js'

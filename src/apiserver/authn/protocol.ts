@@ -1,5 +1,5 @@
 /** What an API server is told of credentials besides certificates: plain data, made from kube-apiserver's flags. */
-import type { User } from '../request.js'
+import type { User } from '../pipeline/request.js'
 
 /** A token known from the start, as kube-apiserver's --token-auth-file has them. */
 export interface StaticToken {

@@ -5,8 +5,8 @@
  */
 import type { Address } from '../../kernel/address.js'
 import { controllersGroup } from '../authz/cast-policy.js'
+import type { User } from '../pipeline/request.js'
 import { userOfActor } from '../protocol.js'
-import type { User } from '../request.js'
 import { authenticatedGroup } from './user.js'
 
 /** Controller (kube-controller-manager's name for it) to its service account in kube-system, where they differ. */

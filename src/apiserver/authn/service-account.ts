@@ -4,9 +4,9 @@
  */
 
 import type { Clock } from '../../base/clock.js'
-import type { Claims, Crypto } from '../crypto.js'
-import type { User } from '../request.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { User } from '../pipeline/request.js'
+import type { Claims, Crypto } from '../ports/crypto.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import { isLive, issuerOf, type TokenVerdict } from './jwt.js'
 import { authenticateLegacyToken, legacyIssuer } from './legacy-token.js'
 import type { SecretTokens } from './secret-tokens.js'

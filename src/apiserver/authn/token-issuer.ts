@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../base/clock.js'
 import type { Ids } from '../../base/ids.js'
-import type { Crypto } from '../crypto.js'
+import type { Crypto } from '../ports/crypto.js'
 import type { TokenClaims } from '../resource/resources.js'
 
 /** Makes a token; `expirationMs` (since the epoch) is what status.expirationTimestamp says. */

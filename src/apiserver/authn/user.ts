@@ -1,5 +1,5 @@
 /** Users and the groups that the API server itself knows (apiserver/pkg/authentication/user). */
-import type { User } from '../request.js'
+import type { User } from '../pipeline/request.js'
 
 export const authenticatedGroup = 'system:authenticated'
 export const unauthenticatedGroup = 'system:unauthenticated'

@@ -2,7 +2,7 @@
  * Authorization as a question: may this user do this. The answer is given by rbac.ts and whoever else is configured
  * (chain.ts); escalation.ts and the review kinds ask it too. Who has to ask somebody outside throws Unanswered (unanswered.ts).
  */
-import type { User } from '../request.js'
+import type { User } from '../pipeline/request.js'
 
 /** A request in the authorizer's terms (apiserver/pkg/authorization/authorizer Attributes). */
 export interface Attributes {

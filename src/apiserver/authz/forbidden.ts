@@ -1,6 +1,6 @@
 /** The 403 of a request that is not allowed, in upstream's words (apiserver/pkg/endpoints/handlers/responsewriters). */
 import { ApiError, forbidden } from '../../api/meta/status.js'
-import { PlainError } from '../plain-error.js'
+import { PlainError } from '../pipeline/plain-error.js'
 import type { Attributes, Authorizer } from './authorizer.js'
 
 /** Throws ApiError 403 unless the authorizer allows it, PlainError when it could not judge. */

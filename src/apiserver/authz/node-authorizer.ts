@@ -5,8 +5,8 @@
  */
 import { parseFieldSelector, requiredFieldValue } from '../../api/meta/fields.js'
 import type { KubeObject } from '../../api/meta/object.js'
-import type { User } from '../request.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { User } from '../pipeline/request.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes, Decision, PolicyRule } from './authorizer.js'
 import { createNodeGraph, type NodeGraph } from './node-graph.js'
 import type { Named } from './pod-references.js'

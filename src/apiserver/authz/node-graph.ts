@@ -4,7 +4,7 @@
  */
 import type { KubeObject } from '../../api/meta/object.js'
 import type { PersistentVolume, Pod } from '../../api/types/core-v1.js'
-import type { Change, Lookup } from '../resource/lookup.js'
+import type { Change, Lookup } from '../watch-cache/lookup.js'
 import { type Named, referencesOf } from './pod-references.js'
 
 export interface NodeGraph {

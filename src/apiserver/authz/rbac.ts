@@ -4,8 +4,8 @@
  */
 
 import { mastersGroup } from '../authn/user.js'
-import type { User } from '../request.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { User } from '../pipeline/request.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import type { Attributes, Authorizer, Decision, PolicyRule } from './authorizer.js'
 import { createNodeAuthorizer } from './node-authorizer.js'
 import { buildPolicy, type Grant, type Policy, rbacGroup, rulesOfRole } from './policy.js'

@@ -10,9 +10,9 @@ import { apiVersionOf, type KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import { messageOf } from '../../base/errors.js'
 import type { Ids } from '../../base/ids.js'
+import type { CallWebhook, Review } from '../egress/webhook-client.js'
 import { fromStorage, toStorage } from '../resource/conversion.js'
-import type { StoredItem } from '../resource/stored-item.js'
-import type { CallWebhook, Review } from '../webhook-client.js'
+import type { StoredItem } from '../watch-cache/stored-item.js'
 
 export interface Converter {
   /** Has the items ready to be presented in the kind's version; undefined when they are. Rejects with an ApiError 500. */

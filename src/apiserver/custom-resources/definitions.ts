@@ -1,7 +1,7 @@
 /**
- * Follows the CustomResourceDefinitions in the mirror: the kinds they define are in the registry while their names are
+ * Follows the CustomResourceDefinitions in the watch cache: the kinds they define are in the registry while their names are
  * accepted, and their status says so. Whoever sees a definition established finds its kinds served, because both come
- * from the same event of the mirror.
+ * from the same event of the watch cache.
  *
  * Next: instances.ts for what becomes of the objects of a definition that is deleted; src/api/custom for the kinds.
  */
@@ -35,7 +35,7 @@ const encoder = new TextEncoder()
 
 const read = (object: KubeObject): CustomResourceDefinition => object as unknown as CustomResourceDefinition
 
-/** Serves what is defined now, and follows the definitions by Context.spawn. Called when the mirror is filled. */
+/** Serves what is defined now, and follows the definitions by Context.spawn. Called when the watch cache is filled. */
 export function serveDefinitions(world: World): void {
   const { context, lookup } = world
   const served = new Served(world)
@@ -99,7 +99,7 @@ class Served {
   }
 
   take(object: KubeObject): void {
-    const { registry, mirror } = this.#world
+    const { registry, watchCache } = this.#world
     const definition = read(object)
     const { name } = object.metadata
     // Most changes are to the conditions, and change nothing here.
@@ -126,8 +126,8 @@ class Served {
     const [first] = mine
     if (!first?.kind.versions) return
     registry.customVersions.set(first.kind.storage, first.kind.versions)
-    // What the mirror has was read by the old schema.
-    mirror.shelf(first.kind).renew()
+    // What the watch cache has was read by the old schema.
+    watchCache.resource(first.kind).renew()
   }
 
   drop(name: string): void {
@@ -141,11 +141,11 @@ class Served {
     if (before?.form === form) return
     if (form === undefined) this.#shown.delete(name)
     else this.#shown.set(name, { form, kinds: [] })
-    const { context, mirror } = this.#world
-    const watched = before?.kinds.map((kind) => ({ kind, shelf: mirror.shelf(kind) })) ?? []
+    const { context, watchCache } = this.#world
+    const watched = before?.kinds.map((kind) => ({ kind, resourceCache: watchCache.resource(kind) })) ?? []
     if (watched.length === 0) return
     context.clock.after(watchesEndAfterMs, () => {
-      for (const { kind, shelf } of watched) shelf.retire(kind)
+      for (const { kind, resourceCache } of watched) resourceCache.retire(kind)
     })
   }
 
@@ -190,12 +190,12 @@ interface Change {
 
 /** Writes a definition as its controllers do; false when somebody else wrote it meanwhile: the next look decides. */
 async function write(world: World, old: KubeObject, { status, finalizers }: Change): Promise<boolean> {
-  const { registry, mirror, context, committer } = world
+  const { registry, watchCache, context, committer } = world
   const kind = defined(
     registry.findKind({ group: definitions.group, version: 'v1', kind: 'CustomResourceDefinition' }),
     'the kind is built in',
   )
-  const shelf = mirror.shelf(kind)
+  const resourceCache = watchCache.resource(kind)
   const key = keyOf(kind, '', old.metadata.name)
   const next = structuredClone(old)
   if (status) next.status = status
@@ -205,11 +205,11 @@ async function write(world: World, old: KubeObject, { status, finalizers }: Chan
   const { type } = await committer.commit({
     resource: definitions,
     action: 'update',
-    shelf,
+    resourceCache,
     key,
     expected: Number(old.metadata.resourceVersion),
     value: finalizers?.length === 0 ? undefined : encoder.encode(storedText(object, kind.schema)),
     ...noCompanions,
   })
-  return type === 'done' || shelf.get(key)?.object.metadata.resourceVersion !== old.metadata.resourceVersion
+  return type === 'done' || resourceCache.get(key)?.object.metadata.resourceVersion !== old.metadata.resourceVersion
 }

@@ -2,7 +2,7 @@
 import type { Kind } from '../../api/kind.js'
 import { ApiError } from '../../api/meta/status.js'
 import { prefixEnd } from '../../store/client.js'
-import type { ResourceTarget } from '../request.js'
+import type { ResourceTarget } from '../pipeline/request.js'
 import { deleteObject } from '../resource/delete.js'
 import { noDeleteOptions } from '../resource/delete-options.js'
 import { prefixOf } from '../resource/keys.js'
@@ -19,9 +19,9 @@ const admitsAll: World['admission'] = {
 
 /** Deletes every object of a kind as if by name, so that finalizers are waited for; true when none is left. */
 export async function deleteInstances(world: World, kind: Kind): Promise<boolean> {
-  const shelf = world.mirror.shelf(kind)
+  const resourceCache = world.watchCache.resource(kind)
   const prefix = prefixOf(kind)
-  const left = (): ReturnType<typeof shelf.range> => shelf.range(prefix, prefixEnd(prefix))
+  const left = (): ReturnType<typeof resourceCache.range> => resourceCache.range(prefix, prefixEnd(prefix))
   for (const item of left()) {
     if (item.object.metadata.deletionTimestamp) continue
     const target: ResourceTarget = { type: 'resource', verb: 'delete', kind, namespace: item.namespace, name: item.name, rest: '' }

@@ -4,7 +4,7 @@ import { Agent as HttpsAgent } from 'node:https'
 import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import type { RemoteEndpoint } from '../authn/protocol.js'
-import type { NetworkAddress } from '../outbound.js'
+import type { NetworkAddress } from '../ports/outbound.js'
 
 /** Opens a TCP connection, for clusters whose pods the host cannot reach directly. */
 export type Dial = (address: NetworkAddress) => Promise<Socket>

@@ -4,7 +4,7 @@ import { CompactSign, compactVerify, createLocalJWKSet, exportJWK, type JWK } fr
 import type { VerifySignature } from '../../api/kind.js'
 import { CodedError } from '../../base/errors.js'
 import { signatureDigests } from '../../base/signatures.js'
-import type { Claims, CreateCrypto, JsonWebKey } from '../crypto.js'
+import type { Claims, CreateCrypto, JsonWebKey } from '../ports/crypto.js'
 
 interface VerifyingKey {
   readonly key: KeyObject

@@ -2,7 +2,7 @@
 import { request as httpRequest, type OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { Outbound } from '../outbound.js'
+import type { Outbound } from '../ports/outbound.js'
 import { type Agents, createAgents } from './agents.js'
 import { goReason } from './network-error.js'
 

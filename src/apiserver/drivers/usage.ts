@@ -1,6 +1,6 @@
 /** ProcessUsage of this process. What only Linux tells is 0 elsewhere. */
 import { readdirSync, readFileSync } from 'node:fs'
-import type { ProcessUsage } from '../gauges.js'
+import type { ProcessUsage } from '../metrics/gauges.js'
 
 const startedAt = Date.now() / 1000 - process.uptime()
 

@@ -3,9 +3,9 @@
 import type { Random } from '../../base/random.js'
 import type { FaultOf } from '../../kernel/faults.js'
 import { matchesGlob } from '../../kernel/faults.js'
-import type { Incoming } from '../listener.js'
-import type { User } from '../request.js'
-import type { RequestInfo } from '../router.js'
+import type { User } from '../pipeline/request.js'
+import type { RequestInfo } from '../pipeline/router.js'
+import type { Incoming } from '../ports/listener.js'
 import type { ApiFault, RequestSelector } from './protocol.js'
 
 /** A request as selectors see it. */

@@ -6,7 +6,7 @@ import { expired } from '../../api/meta/status.js'
 import type { Timer } from '../../base/clock.js'
 import { Feed, later, over } from '../../base/feed.js'
 import type { Context } from '../../kernel/context.js'
-import type { ServedEvent } from '../request.js'
+import type { ServedEvent } from '../pipeline/request.js'
 import type { Positions } from './positions.js'
 import type { ApiSpec, Turns } from './selector.js'
 

@@ -2,9 +2,10 @@
  * How many requests are worked on at the same time, and whose turn it is: what the pipeline asks before it goes on with a
  * request. fairness.ts decides by FlowSchemas, max-in-flight.ts by two bounds alone; without either there is no control.
  */
-import type { Incoming, Reply } from '../listener.js'
-import type { Answer, User, Waits } from '../request.js'
-import type { RequestInfo } from '../router.js'
+
+import type { Answer, User, Waits } from '../pipeline/request.js'
+import type { RequestInfo } from '../pipeline/router.js'
+import type { Incoming, Reply } from '../ports/listener.js'
 
 export interface FlowRequest {
   readonly incoming: Incoming

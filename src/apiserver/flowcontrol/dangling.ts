@@ -1,6 +1,6 @@
 /** Says of each FlowSchema whether its priority level is there, as upstream's configuration controller does (apf_controller.go). */
 import type { FlowSchema } from '../../api/types/flowcontrol-v1.js'
-import { attend } from '../due.js'
+import { attend } from '../bootstrap/reconcile-queue.js'
 import { writeCondition } from '../resource/own-writes.js'
 import type { World } from '../resource/world.js'
 import { danglingOf } from './bootstrap-objects.js'
@@ -9,7 +9,7 @@ const group = 'flowcontrol.apiserver.k8s.io'
 const schemas = { group, resource: 'flowschemas' }
 const levels = { group, resource: 'prioritylevelconfigurations' }
 
-/** Begins, by Context.spawn. Called when the mirror is filled. */
+/** Begins, by Context.spawn. Called when the watch cache is filled. */
 export function attendFlowSchemas(world: World): void {
   const { lookup, context } = world
   const due = attend(context, 'flow-schemas', async (name) => {

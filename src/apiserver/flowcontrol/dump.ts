@@ -1,6 +1,6 @@
 /** /debug/api_priority_and_fairness/dump_*: what is at work, as tables (apiserver/pkg/util/flowcontrol/apf_controller_debug.go). */
 import { formatTime } from '../../api/meta/time.js'
-import type { Answer } from '../request.js'
+import type { Answer } from '../pipeline/request.js'
 import type { Level } from './level.js'
 
 /** Undefined for a dump that there is not. */

@@ -1,8 +1,8 @@
 /** Which FlowSchema a request belongs to: the first that fits, by precedence and then by name (apiserver/pkg/util/flowcontrol/rule.go). */
 import type { FlowSchema } from '../../api/types/flowcontrol-v1.js'
 import { splitServiceAccount } from '../authn/user.js'
-import type { User } from '../request.js'
-import type { RequestInfo } from '../router.js'
+import type { User } from '../pipeline/request.js'
+import type { RequestInfo } from '../pipeline/router.js'
 
 type Rule = NonNullable<NonNullable<FlowSchema['spec']>['rules']>[number]
 type Subject = Rule['subjects'][number]

@@ -1,7 +1,7 @@
 /** Two bounds: of requests that read and of those that write (apiserver/pkg/server/filters/maxinflight.go). Nobody waits. */
 import type { Metrics } from '../../telemetry/metrics.js'
 import { mastersGroup } from '../authn/user.js'
-import { isLongRunning } from '../router.js'
+import { isLongRunning } from '../pipeline/router.js'
 import { type FlowControl, tooManyRequests } from './control.js'
 import { createInFlight, kindOfVerb } from './in-flight.js'
 import type { FlowControlSettings } from './protocol.js'

@@ -3,7 +3,7 @@ import { type BodyFormat, type BodyTarget, decodeBody, type FieldValidation } fr
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
-import type { ApiCall } from '../request.js'
+import type { ApiCall } from '../pipeline/request.js'
 
 const formats: Readonly<Record<string, BodyFormat>> = {
   '': 'json',

@@ -1,6 +1,6 @@
 /**
  * One write to the store, exactly once. A write is a compare-and-swap on the object's modRevision, so it cannot be
- * applied twice; when its outcome is unknown (the replica died, the leader changed) the mirror's history tells whether it
+ * applied twice; when its outcome is unknown (the replica died, the leader changed) the watch cache's history tells whether it
  * was applied, and only when it certainly was not is it tried again.
  *
  * What must happen together with an object (addresses, node ports, the namespace being there) rides in the same
@@ -12,9 +12,9 @@ import { CodedError, codeOf } from '../../base/errors.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { StoreClient } from '../../store/client.js'
 import type { Compare, KeyValue, Operation, TxnResult } from '../../store/protocol.js'
-import type { Mirror } from './mirror.js'
+import type { ResourceCache } from '../watch-cache/resource-cache.js'
+import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { type Caller, freshnessTimeoutMs } from './read.js'
-import type { Shelf } from './shelf.js'
 
 /** What else must hold and be done for a write. */
 export interface Companions {
@@ -27,7 +27,7 @@ export interface Write extends Companions {
   readonly resource: GroupResource
   /** The verb, for the error text. */
   readonly action: string
-  readonly shelf: Shelf
+  readonly resourceCache: ResourceCache
   readonly key: string
   /** The modRevision the key must have; 0: it must be absent. */
   readonly expected: number
@@ -50,7 +50,7 @@ export interface Committer {
   commit(write: Write, caller?: Caller): Promise<Committed>
 }
 
-export function createCommitter({ store, mirror }: { store: StoreClient; mirror: Mirror }): Committer {
+export function createCommitter({ store, watchCache }: { store: StoreClient; watchCache: WatchCache }): Committer {
   const attempt = async (write: Write): Promise<Committed> => {
     const guard: Compare = { key: write.key, target: 'modRevision', is: '=', value: write.expected }
     const operation: Operation =
@@ -66,7 +66,7 @@ export function createCommitter({ store, mirror }: { store: StoreClient; mirror:
   /** What became of a write that was lost on its way; undefined when it was certainly not applied and may still be tried. */
   const settle = async (write: Write, before: number): Promise<Committed | undefined> => {
     const revision = await store.readRevision()
-    const events = (await mirror.reached(revision, freshnessTimeoutMs)) ? write.shelf.eventsOf(write.key, before) : undefined
+    const events = (await watchCache.reached(revision, freshnessTimeoutMs)) ? write.resourceCache.eventsOf(write.key, before) : undefined
     if (!events) throw unknownOutcome()
     const text = write.value && new TextDecoder().decode(write.value)
     const mine = events.find(({ type, item, previous }) =>
@@ -77,7 +77,7 @@ export function createCommitter({ store, mirror }: { store: StoreClient; mirror:
 
   return {
     async commit(write, caller) {
-      const before = mirror.revision
+      const before = watchCache.revision
       for (let i = 0; ; i++) {
         try {
           return await attempt(write)

@@ -8,7 +8,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { StoreClient } from '../../store/client.js'
 import type { KeyValue } from '../../store/protocol.js'
-import type { Mirror } from './mirror.js'
+import type { WatchCache } from '../watch-cache/watch-cache.js'
 
 /** Beside the objects, below no prefix of theirs. */
 export const compactionKey = '/troupe/compaction'
@@ -28,13 +28,13 @@ interface Mark {
 export interface CompactionOptions {
   readonly context: Context
   readonly store: StoreClient
-  readonly mirror: Pick<Mirror, 'compacted'>
+  readonly watchCache: Pick<WatchCache, 'compacted'>
   /** 0: never. Default five minutes. */
   readonly everyMs?: number | undefined
 }
 
 /** Compacts until the context's signal is aborted. */
-export async function compactRegularly({ context, store, mirror, everyMs = everyMsDefault }: CompactionOptions): Promise<void> {
+export async function compactRegularly({ context, store, watchCache, everyMs = everyMsDefault }: CompactionOptions): Promise<void> {
   const { clock, signal, log } = context
   if (everyMs === 0) return
 
@@ -45,7 +45,7 @@ export async function compactRegularly({ context, store, mirror, everyMs = every
     // One that is ahead of the store, or far ahead of the clock, is of another time: a backup, a clock that was set.
     const mark = known && known.revision <= revision && known.atMs <= clock.now() + everyMs ? known : undefined
     const compacted = mark?.compacted ?? 0
-    mirror.compacted = Math.max(mirror.compacted, compacted)
+    watchCache.compacted = Math.max(watchCache.compacted, compacted)
     const leftMs = mark ? mark.atMs + everyMs - clock.now() : 0
     if (leftMs > 0) return Math.min(leftMs, everyMs)
     const next: Mark = { compacted: mark?.revision ?? compacted, revision, atMs: clock.now() }
@@ -57,7 +57,7 @@ export async function compactRegularly({ context, store, mirror, everyMs = every
     if (!succeeded) return look()
     if (next.compacted > compacted) {
       await store.compact(next.compacted)
-      mirror.compacted = next.compacted
+      watchCache.compacted = next.compacted
     }
     return everyMs
   }

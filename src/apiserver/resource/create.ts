@@ -7,14 +7,14 @@ import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, alreadyExists, serverTimeout } from '../../api/meta/status.js'
 import type { Attributes } from '../admission/attributes.js'
-import type { Answer, ApiCall, ResourceTarget, Served } from '../request.js'
+import type { Answer, ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
+import { StoredItem } from '../watch-cache/stored-item.js'
 import { readBody } from './body.js'
 import { keyOf } from './keys.js'
 import { dedupOwnerReferences, fillSystemFields, placeInNamespace, prepareForCreate, wipeSystemFields } from './prepare.js'
 import { present } from './present.js'
 import { resourceOf } from './read.js'
 import { requestAttributes, warnTo } from './request-attributes.js'
-import { StoredItem } from './stored-item.js'
 import { trackWrite } from './tracking.js'
 import { storedText } from './wire-form.js'
 import type { World } from './world.js'
@@ -107,19 +107,21 @@ async function createOnce(world: World, { call, target, dryRun, make }: CreateRe
     await world.admission.validate(attributes)
     const { name } = object.metadata
     const key = keyOf(kind, namespace, name)
-    const shelf = world.mirror.shelf(kind)
+    const resourceCache = world.watchCache.resource(kind)
     if (dryRun) {
       await world.reader.fresh('', call)
-      return shelf.get(key) ? { type: 'taken', name, generated } : { type: 'created', served: await dryItem(world, target, object, 0) }
+      return resourceCache.get(key)
+        ? { type: 'taken', name, generated }
+        : { type: 'created', served: await dryItem(world, target, object, 0) }
     }
     // Only the store minds.
     if (object.metadata.resourceVersion) throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
-    const text = storedText(await world.converter.toStorage(kind, object), shelf.form.schema)
+    const text = storedText(await world.converter.toStorage(kind, object), resourceCache.form.schema)
     const committed = await world.committer.commit(
       {
         resource: resourceOf(kind),
         action: 'create',
-        shelf,
+        resourceCache,
         key,
         expected: 0,
         value: encoder.encode(text),
@@ -130,11 +132,11 @@ async function createOnce(world: World, { call, target, dryRun, make }: CreateRe
     )
     if (committed.type === 'conflict') return { type: 'taken', name, generated }
     if (committed.type === 'refused') {
-      // The mirror must know what the store knows before this is judged again.
+      // The watch cache must know what the store knows before this is judged again.
       await world.reader.fresh('', call)
       return { type: 'again' }
     }
-    const item = new StoredItem({ key, namespace, name }, committed.revision, text, shelf.form)
+    const item = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
     await world.converter.prepare(kind, [item])
     return { type: 'created', served: present(kind, item) }
   } finally {
@@ -144,7 +146,7 @@ async function createOnce(world: World, { call, target, dryRun, make }: CreateRe
 
 /** An object as it would have been stored: a dry run's answer. */
 export async function dryItem(world: World, { kind, namespace }: ResourceTarget, object: KubeObject, revision: number): Promise<Served> {
-  const { form } = world.mirror.shelf(kind)
+  const { form } = world.watchCache.resource(kind)
   const { name } = object.metadata
   const item = new StoredItem(
     { key: keyOf(kind, namespace, name), namespace, name },
@@ -165,7 +167,7 @@ function withoutRevision({ object, json }: Served): Served {
 async function existing(world: World, { kind, namespace }: ResourceTarget, name: string): Promise<ApiError> {
   const error = alreadyExists(resourceOf(kind), name)
   await world.reader.fresh('').catch(() => {})
-  const found = world.mirror.shelf(kind).get(keyOf(kind, namespace, name))
+  const found = world.watchCache.resource(kind).get(keyOf(kind, namespace, name))
   if (!found?.object.metadata.deletionTimestamp) return error
   return new ApiError(409, 'AlreadyExists', `object is being deleted: ${error.message}`, error.status.details)
 }

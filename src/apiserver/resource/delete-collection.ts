@@ -1,6 +1,6 @@
 /** deletecollection: every object that a list would show is deleted as if by name, a few at a time. */
 import { ApiError } from '../../api/meta/status.js'
-import type { Answer, ApiCall, ResourceTarget, Served } from '../request.js'
+import type { Answer, ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
 import { deleteObject } from './delete.js'
 import { parseDeleteOptions } from './delete-options.js'
 import { parseListOptions } from './list-options.js'

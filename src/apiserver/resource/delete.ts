@@ -7,7 +7,8 @@ import type { KubeObject } from '../../api/meta/object.js'
 import { conflict, notFound, type Status, serverTimeout } from '../../api/meta/status.js'
 import { formatTime, parseTime } from '../../api/meta/time.js'
 import { mutated } from '../mutants.js'
-import type { Answer, ApiCall, ResourceTarget, Served } from '../request.js'
+import type { Answer, ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
+import { StoredItem } from '../watch-cache/stored-item.js'
 import { dryItem } from './create.js'
 import { type DeleteOptions, parseDeleteOptions } from './delete-options.js'
 import { keyOf } from './keys.js'
@@ -15,7 +16,6 @@ import { strategyContext } from './prepare.js'
 import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
 import { deletionAttributes, warnTo } from './request-attributes.js'
-import { StoredItem } from './stored-item.js'
 import { storedText } from './wire-form.js'
 import type { World } from './world.js'
 
@@ -83,11 +83,11 @@ function deletedStatus({ group, plural }: Kind, name: string, { metadata }: Kube
 export async function deleteObject(world: World, call: ApiCall, target: ResourceTarget, options: DeleteOptions): Promise<Deleted> {
   checkNameParameter(target)
   const { kind, namespace, name } = target
-  const shelf = world.mirror.shelf(kind)
+  const resourceCache = world.watchCache.resource(kind)
   const key = keyOf(kind, namespace, name)
   // What is deleted is judged as it is, not as it was: a delete is rare enough to ask.
   await world.reader.fresh('', call)
-  let item = shelf.get(key)
+  let item = resourceCache.get(key)
   let marked: StoredItem | undefined
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     if (!item) {
@@ -105,12 +105,13 @@ export async function deleteObject(world: World, call: ApiCall, target: Resource
         gone: step.type === 'delete',
       }
     const claim = step.type === 'delete' ? world.allocation.claim(kind, undefined, present(kind, item).object) : undefined
-    const text = step.type === 'mark' ? storedText(await world.converter.toStorage(kind, step.object), shelf.form.schema) : undefined
+    const text =
+      step.type === 'mark' ? storedText(await world.converter.toStorage(kind, step.object), resourceCache.form.schema) : undefined
     const committed = await world.committer.commit(
       {
         resource: resourceOf(kind),
         action: 'delete',
-        shelf,
+        resourceCache,
         key,
         expected: item.revision,
         value: text === undefined ? undefined : encoder.encode(text),
@@ -120,14 +121,15 @@ export async function deleteObject(world: World, call: ApiCall, target: Resource
     )
     if (committed.type === 'done') {
       if (text === undefined) return { served: present(kind, item.at(committed.revision)), gone: true }
-      item = new StoredItem({ key, namespace, name }, committed.revision, text, shelf.form)
+      item = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
       await world.converter.prepare(kind, [item])
       if (step.type === 'mark' && !step.thenDelete) return { served: present(kind, item), gone: false }
       marked = item
     } else if (committed.type === 'conflict') {
       marked = committed.current ? undefined : marked
       item =
-        committed.current && new StoredItem({ key, namespace, name }, committed.current.modRevision, committed.current.value, shelf.form)
+        committed.current &&
+        new StoredItem({ key, namespace, name }, committed.current.modRevision, committed.current.value, resourceCache.form)
     } else await world.reader.fresh('', call)
   }
   throw serverTimeout(resourceOf(kind), 'delete', 1)

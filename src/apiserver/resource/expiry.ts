@@ -9,9 +9,9 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { StoreClient } from '../../store/client.js'
 import type { Compare, Operation } from '../../store/protocol.js'
+import type { StoredItem } from '../watch-cache/stored-item.js'
+import type { WatchCache } from '../watch-cache/watch-cache.js'
 import type { StorageOf } from './keys.js'
-import type { Mirror } from './mirror.js'
-import type { StoredItem } from './stored-item.js'
 
 const events: StorageOf = { storage: 'events', namespaced: true }
 const lifetimeMsDefault = 3_600_000
@@ -23,17 +23,17 @@ const batchEvents = 100
 export async function expireEvents(options: {
   readonly context: Context
   readonly store: StoreClient
-  readonly mirror: Mirror
+  readonly watchCache: WatchCache
   readonly lifetimeMs?: number
 }): Promise<void> {
-  const { context, store, mirror, lifetimeMs = lifetimeMsDefault } = options
+  const { context, store, watchCache, lifetimeMs = lifetimeMsDefault } = options
   const { clock, signal, log } = context
   while (!signal.aborted) {
     await sleep(clock, Math.min(sweepEveryMs, lifetimeMs), signal).catch(() => {})
     const old = signal.aborted
       ? []
-      : mirror
-          .shelf(events)
+      : watchCache
+          .resource(events)
           .range('', '\uffff')
           .filter((item) => isOver(item, clock.now() - lifetimeMs))
     try {

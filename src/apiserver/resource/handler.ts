@@ -2,7 +2,7 @@
 
 import { methodNotAllowed } from '../../api/meta/status.js'
 import { unreachable } from '../../base/assert.js'
-import type { Answer, ApiCall, Handler, ResourceTarget } from '../request.js'
+import type { Answer, ApiCall, Handler, ResourceTarget } from '../pipeline/request.js'
 import { binding } from '../subresources/binding.js'
 import { subresourceHandlers } from '../subresources/catalog.js'
 import { componentStatuses } from './component-status.js'
@@ -22,7 +22,7 @@ export function createHandler(world: World): Handler {
   return async (call) => {
     const { target } = call
     if (target.type !== 'resource') throw methodNotAllowed({ group: '', resource: '' }, call.method)
-    await world.mirror.filled
+    await world.watchCache.filled
     if (target.kind.deprecation) warnTo(call)(target.kind.deprecation)
     if (target.kind.group === '' && target.kind.plural === 'bindings') return onBinding(world, call, target)
     if (target.kind.group === '' && target.kind.plural === 'componentstatuses') return componentStatuses(world, call, target)

@@ -2,8 +2,8 @@
 import type { PodSecurityConfiguration } from '../../api/pod-security/policy.js'
 import type { ProxyClient } from '../aggregation/extension-server.js'
 import type { ApiServerMutant } from '../mutants.js'
+import type { User } from '../pipeline/request.js'
 import type { TolerationSeconds } from '../protocol.js'
-import type { User } from '../request.js'
 
 /** What a TokenRequest asks a signer for; times in milliseconds since the epoch. */
 export interface TokenClaims {

@@ -12,7 +12,7 @@ import type { Registry } from '../../api/registry.js'
 import { type FieldError, invalidObject } from '../../api/validation/field-path.js'
 import { validateObjectMeta, validateObjectMetaUpdate } from '../../api/validation/object-meta.js'
 import type { Context } from '../../kernel/context.js'
-import type { ResourceTarget } from '../request.js'
+import type { ResourceTarget } from '../pipeline/request.js'
 import { sameSpec } from './equal.js'
 import { dropOptionalPodFields } from './optional-pod-fields.js'
 

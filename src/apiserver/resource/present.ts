@@ -1,10 +1,10 @@
-/** An item of the mirror in the version in which a kind is served. */
+/** An item of the watch cache in the version in which a kind is served. */
 import type { Kind } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { apiVersionOf } from '../../api/meta/object.js'
-import type { Served } from '../request.js'
+import type { Served } from '../pipeline/request.js'
+import type { StoredItem } from '../watch-cache/stored-item.js'
 import { fromStorage, isStorageVersion } from './conversion.js'
-import type { StoredItem } from './stored-item.js'
 
 /** The item as this kind's clients get it; converted at most once per version. Where a webhook does that it must be prepared (Converter). */
 export function present(kind: Kind, item: StoredItem): Served {

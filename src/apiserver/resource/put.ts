@@ -1,7 +1,7 @@
 /** PUT of an object or of one of its subresources that carry the whole object (status, approval, finalize, ...). */
 import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest } from '../../api/meta/status.js'
-import type { Answer, ApiCall, ResourceTarget } from '../request.js'
+import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from './body.js'
 import { placeInNamespace, type UpdateRules } from './prepare.js'
 import { trackWrite } from './tracking.js'

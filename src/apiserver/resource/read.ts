@@ -1,10 +1,10 @@
 /**
  * get and list. What resourceVersion asks for, after apiserver/pkg/storage/cacher:
  *
- *   unset        the newest state: the store tells its revision, the mirror answers when it is there
- *   0            whatever the mirror has
+ *   unset        the newest state: the store tells its revision, the watch cache answers when it is there
+ *   0            whatever the watch cache has
  *   N            as N or newer; waits up to 3 s
- *   N, Exact     as it was at N, also with a limit and no match; and the later pages of a list: the mirror when nothing
+ *   N, Exact     as it was at N, also with a limit and no match; and the later pages of a list: the watch cache when nothing
  *                changed since, else the store
  */
 import type { Kind } from '../../api/kind.js'
@@ -15,16 +15,16 @@ import type { StoreClient } from '../../store/client.js'
 import { prefixEnd } from '../../store/client.js'
 import type { KeyValue } from '../../store/protocol.js'
 import type { Converter } from '../custom-resources/converter.js'
-import type { Answer, ResourceTarget, Served } from '../request.js'
+import type { Answer, ResourceTarget, Served } from '../pipeline/request.js'
+import { StoredItem } from '../watch-cache/stored-item.js'
+import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { decodeContinue, encodeContinue } from './continue-token.js'
 import { keyOf, prefixOf, splitKey } from './keys.js'
 import { type ListOptions, parseListOptions, parseResourceVersion } from './list-options.js'
-import type { Mirror } from './mirror.js'
 import { present } from './present.js'
 import { type Selection, selectionOf } from './selection.js'
-import { StoredItem } from './stored-item.js'
 
-/** How long a read waits for the mirror to reach a revision (cacher's blockTimeout). */
+/** How long a read waits for the watch cache to reach a revision (cacher's blockTimeout). */
 export const freshnessTimeoutMs = 3_000
 const storePageKeysMin = 100
 const storePageKeysMax = 10_000
@@ -40,7 +40,7 @@ export interface Selected {
 }
 
 export interface Reader {
-  /** Waits until the mirror is as new as asked for. Throws 504 when it is not in time. */
+  /** Waits until the watch cache is as new as asked for. Throws 504 when it is not in time. */
   fresh(resourceVersion: string, caller?: Caller): Promise<void>
   get(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem>
   list(target: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<Answer>
@@ -70,15 +70,15 @@ interface Page {
 }
 
 export interface ReaderOptions {
-  readonly mirror: Mirror
+  readonly watchCache: WatchCache
   readonly store: StoreClient
   readonly converter: Pick<Converter, 'prepare'>
 }
 
-export function createReader({ mirror, store, converter }: ReaderOptions): Reader {
+export function createReader({ watchCache, store, converter }: ReaderOptions): Reader {
   const until = async (revision: number, caller: Caller | undefined): Promise<void> => {
-    if (mirror.revision >= revision) return
-    if (!(await mirror.reached(revision, freshnessTimeoutMs, caller?.signal))) throw tooLarge(revision, mirror.revision)
+    if (watchCache.revision >= revision) return
+    if (!(await watchCache.reached(revision, freshnessTimeoutMs, caller?.signal))) throw tooLarge(revision, watchCache.revision)
   }
 
   const fresh = async (resourceVersion: string, caller?: Caller): Promise<void> => {
@@ -91,7 +91,7 @@ export function createReader({ mirror, store, converter }: ReaderOptions): Reade
   const get = async ({ kind, namespace, name }: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem> => {
     checkNameParameter({ name })
     await fresh(query.get('resourceVersion') ?? '', caller)
-    const item = mirror.shelf(kind).get(keyOf(kind, namespace, name))
+    const item = watchCache.resource(kind).get(keyOf(kind, namespace, name))
     if (!item) throw notFound(resourceOf(kind), name)
     await converter.prepare(kind, [item])
     return item
@@ -132,7 +132,7 @@ export function createReader({ mirror, store, converter }: ReaderOptions): Reade
 
   const pageOf = async (request: Request): Promise<Page> => {
     const { target, options, prefix, caller } = request
-    const shelf = mirror.shelf(target.kind)
+    const resourceCache = watchCache.resource(target.kind)
     let from = prefix
     let revision = 0
     let { limit } = options
@@ -150,26 +150,27 @@ export function createReader({ mirror, store, converter }: ReaderOptions): Reade
       if (options.resourceVersion === '0') limit = 0
     }
     if (request.selection.readsObject) await prepareAll(request)
-    if (revision === 0) return mirrorPage(request, from, mirror.revision, limit)
+    if (revision === 0) return cachePage(request, from, watchCache.revision, limit)
     await until(revision, caller)
-    if (shelf.changed <= revision && revision >= Math.max(shelf.start, mirror.compacted)) return mirrorPage(request, from, revision, limit)
+    if (resourceCache.changed <= revision && revision >= Math.max(resourceCache.start, watchCache.compacted))
+      return cachePage(request, from, revision, limit)
     return storePage(request, from, revision, limit)
   }
 
-  /** Until all that the mirror has now can be read. */
+  /** Until all that the watch cache has now can be read. */
   const prepareAll = async ({ target: { kind }, prefix }: Request): Promise<void> => {
-    const pending = (): Promise<void> | undefined => converter.prepare(kind, mirror.shelf(kind).range(prefix, prefixEnd(prefix)))
+    const pending = (): Promise<void> | undefined => converter.prepare(kind, watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
     for (let next = pending(); next; next = pending()) await next
   }
 
-  /** From the mirror, whose state is that at `revision`. */
-  const mirrorPage = ({ target, selection, prefix }: Request, from: string, revision: number, limit: number): Page => {
-    const shelf = mirror.shelf(target.kind)
+  /** From the watch cache, whose state is that at `revision`. */
+  const cachePage = ({ target, selection, prefix }: Request, from: string, revision: number, limit: number): Page => {
+    const resourceCache = watchCache.resource(target.kind)
     if (selection.name !== undefined && from === prefix && (target.namespace !== '' || !target.kind.namespaced)) {
-      const item = shelf.get(`${prefix}${selection.name}`)
+      const item = resourceCache.get(`${prefix}${selection.name}`)
       return { items: item && selection.matches(item) ? [item] : [], revision, remaining: 0 }
     }
-    const all = shelf.range(from, prefixEnd(prefix))
+    const all = resourceCache.range(from, prefixEnd(prefix))
     if (limit === 0 || (selection.everything && all.length <= limit))
       return { items: selection.everything ? all : all.filter(selection.matches), revision, remaining: 0 }
     const items: StoredItem[] = []
@@ -182,7 +183,7 @@ export function createReader({ mirror, store, converter }: ReaderOptions): Reade
   /** From the store's past. Throws 410 when it is compacted. */
   const storePage = async (request: Request, from: string, revision: number, limit: number): Promise<Page> => {
     const { target, selection, prefix, options } = request
-    const shelf = mirror.shelf(target.kind)
+    const resourceCache = watchCache.resource(target.kind)
     const items: StoredItem[] = []
     let key = from
     let size = limit > 0 ? Math.max(limit, selection.everything ? limit : storePageKeysMin) : storePageKeysMax
@@ -193,7 +194,7 @@ export function createReader({ mirror, store, converter }: ReaderOptions): Reade
           throw codeOf(error) === 'Compacted' ? compacted(options, from.slice(prefix.length)) : error
         })
       for (const [i, keyValue] of result.items.entries()) {
-        const item = itemOf(target.kind, keyValue, shelf.get(keyValue.key))
+        const item = itemOf(target.kind, keyValue, resourceCache.get(keyValue.key))
         if (item && selection.readsObject) await converter.prepare(target.kind, [item])
         if (item && selection.matches(item)) items.push(item)
         const remaining = result.count - i - 1
@@ -206,11 +207,11 @@ export function createReader({ mirror, store, converter }: ReaderOptions): Reade
     }
   }
 
-  /** The item of a stored value; the mirror's own when it is the same revision, so that nothing is encoded twice. */
+  /** The item of a stored value; the watch cache's own when it is the same revision, so that nothing is encoded twice. */
   const itemOf = (kind: Kind, { key, value, modRevision }: KeyValue, known: StoredItem | undefined): StoredItem | undefined => {
     if (known?.revision === modRevision) return known
     const place = splitKey(key.slice(prefixOf(kind).length), kind.namespaced)
-    return place && new StoredItem({ key, ...place }, modRevision, value, mirror.shelf(kind).form)
+    return place && new StoredItem({ key, ...place }, modRevision, value, watchCache.resource(kind).form)
   }
 
   return { fresh, get, list, select }

@@ -1,6 +1,6 @@
 /** What admission is told of a write beside its object: who asks, with which options, and where remarks go. */
 import type { Attributes, OperationOptions } from '../admission/attributes.js'
-import type { ApiCall } from '../request.js'
+import type { ApiCall } from '../pipeline/request.js'
 import type { DeleteOptions } from './delete-options.js'
 
 type OfRequest = Pick<Attributes, 'user' | 'warn' | 'options' | 'annotate' | 'caller' | 'companions'>

@@ -1,9 +1,9 @@
 /**
- * The back half of the API server: every kind's objects, from the store to the Answer. createResources() joins the mirror
+ * The back half of the API server: every kind's objects, from the store to the Answer. createResources() joins the watch cache
  * of the store, the verbs, admission, allocation and bootstrap behind one Handler. It serves get, list, watch, create,
  * update, patch, delete and deletecollection of all stored kinds and their subresources that are plain requests (status,
  * scale, binding, eviction, ephemeralcontainers, resize, token, finalize, approval). Verb 'connect', pod logs and the
- * review kinds are not its business. Next: mirror.ts (reading), create.ts and update.ts
+ * review kinds are not its business. Next: watch-cache.ts (reading), create.ts and update.ts
  * (writing).
  */
 
@@ -28,31 +28,31 @@ import { ExtensionServers } from '../aggregation/extension-servers.js'
 import type { Allocation } from '../allocation/allocation.js'
 import { createServiceAllocation } from '../allocation/service-allocation.js'
 import type { Authorizer } from '../authz/authorizer.js'
-import { advertisedBy, bootstrap, keepSystem, systemOf } from '../bootstrap.js'
+import { advertisedBy, bootstrap, keepSystem, systemOf } from '../bootstrap/bootstrap.js'
+import { attendServiceEndpoints } from '../bootstrap/service-endpoints.js'
 import { createConverter } from '../custom-resources/converter.js'
 import { serveDefinitions } from '../custom-resources/definitions.js'
+import { type CallWebhook, createWebhookClient } from '../egress/webhook-client.js'
 import type { ClearStore } from '../encryption/store.js'
 import { attendFlowSchemas } from '../flowcontrol/dangling.js'
-import type { StoredKind } from '../gauges.js'
-import type { Outbound } from '../outbound.js'
-import type { Handler } from '../request.js'
-import { attendServiceEndpoints } from '../service-endpoints.js'
-import { type CallWebhook, createWebhookClient } from '../webhook-client.js'
+import type { StoredKind } from '../metrics/gauges.js'
+import type { Handler } from '../pipeline/request.js'
+import type { Outbound } from '../ports/outbound.js'
+import { createLookup } from '../watch-cache/cache-lookup.js'
+import type { Lookup } from '../watch-cache/lookup.js'
+import { createWatchCache, type WatchCache } from '../watch-cache/watch-cache.js'
 import { createCommitter } from './commit.js'
 import { compactRegularly } from './compaction.js'
 import { expireEvents } from './expiry.js'
 import { createHandler } from './handler.js'
 import { keyOf, type StorageOf } from './keys.js'
-import type { Lookup } from './lookup.js'
-import { createLookup } from './lookup-of-mirror.js'
-import { createMirror, type Mirror } from './mirror.js'
 import type { AccessQuestion, ResourceSettings, TokenClaims } from './options.js'
 import { changeObject, type Place } from './own-writes.js'
 import { createReader } from './read.js'
 import { type Form, storedText } from './wire-form.js'
 import type { World } from './world.js'
 
-export type { Change, Lookup } from './lookup.js'
+export type { Change, Lookup } from '../watch-cache/lookup.js'
 export type { AccessQuestion, BootstrapObject, ResourceSettings, TokenClaims } from './options.js'
 
 export interface ResourcesOptions {
@@ -87,9 +87,9 @@ export interface Resources {
   readonly admission: AdmissionChain
   /** Who serves what this server does not. */
   readonly extensions: ExtensionServers
-  /** Fills the mirror, makes the bootstrap objects and starts the loops (by Context.spawn); resolves as `synced` does. */
+  /** Fills the watch cache, makes the bootstrap objects and starts the loops (by Context.spawn); resolves as `synced` does. */
   start(): Promise<void>
-  /** Resolves when the mirror is filled for the first time and the bootstrap objects exist. */
+  /** Resolves when the watch cache is filled for the first time and the bootstrap objects exist. */
   readonly synced: Promise<void>
 }
 
@@ -109,12 +109,12 @@ export function createResources(options: ResourcesOptions): Resources {
     },
     freeze,
   })
-  const mirror = createMirror({ context, store, formOf })
+  const watchCache = createWatchCache({ context, store, formOf })
   // The webhooks' client looks up Services, which are read like everything else.
   const call: CallWebhook = (request) => callWebhook(request)
   const converter = createConverter({ call, ids: context.ids })
-  const reader = createReader({ mirror, store, converter })
-  const lookup = createLookup({ mirror, reader, registry })
+  const reader = createReader({ watchCache, store, converter })
+  const lookup = createLookup({ watchCache, reader, registry })
   const authorize = options.authorize ?? (() => true)
   const callWebhook = createWebhookClient({ outbound: options.outbound, lookup, random: context.random.fork('webhooks') })
   const extensions = new ExtensionServers(settings.proxyClient)
@@ -154,7 +154,7 @@ export function createResources(options: ResourcesOptions): Resources {
     registry,
     store,
     storeNames: options.storeNames ?? [],
-    mirror,
+    watchCache,
     reader,
     lookup,
     admission,
@@ -164,9 +164,9 @@ export function createResources(options: ResourcesOptions): Resources {
     mutants: settings.mutants,
     watchSecondsMin: settings.watchSecondsMin,
     tokenSecondsMax: settings.tokenSecondsMax,
-    committer: createCommitter({ store, mirror }),
+    committer: createCommitter({ store, watchCache }),
     converter,
-    allocation: allocationOf(options, mirror, serviceCidrs),
+    allocation: allocationOf(options, watchCache, serviceCidrs),
     signToken: options.signToken,
     verify: options.verify,
     gatesOn: settings.gatesOn,
@@ -178,9 +178,9 @@ export function createResources(options: ResourcesOptions): Resources {
   let started: Promise<void> | undefined
   const start = (): Promise<void> => {
     started ??= (async () => {
-      for (const kind of registry.kinds()) mirror.shelf(kind)
-      context.spawn('mirror', () => mirror.run())
-      await mirror.filled
+      for (const kind of registry.kinds()) watchCache.resource(kind)
+      context.spawn('watch-cache', () => watchCache.run())
+      await watchCache.filled
       const system = systemOf(world, settings, serviceCidrs)
       await bootstrap(world, system)
       if (serviceCidrs.length > 0) await attendServiceEndpoints(world, advertisedBy(settings))
@@ -189,9 +189,9 @@ export function createResources(options: ResourcesOptions): Resources {
       attendApiServices(world, { outbound: options.outbound, proxyClient: settings.proxyClient, servers: extensions })
       attendFlowSchemas(world)
       context.spawn('system-objects', () => keepSystem(world, system))
-      context.spawn('compaction', () => compactRegularly({ context, store, mirror, everyMs: settings.compactionMs }))
+      context.spawn('compaction', () => compactRegularly({ context, store, watchCache, everyMs: settings.compactionMs }))
       context.spawn('event-expiry', () =>
-        expireEvents({ context, store, mirror, ...(settings.eventTtlMs === undefined ? {} : { lifetimeMs: settings.eventTtlMs }) }),
+        expireEvents({ context, store, watchCache, ...(settings.eventTtlMs === undefined ? {} : { lifetimeMs: settings.eventTtlMs }) }),
       )
       markSynced()
     })()
@@ -200,7 +200,7 @@ export function createResources(options: ResourcesOptions): Resources {
   const stored = function* (): Generator<StoredKind> {
     for (const kind of registry.kinds())
       if (kind.verbs.includes('list') && kind.storedAs.group === kind.group)
-        yield { group: kind.group, plural: kind.plural, objects: mirror.shelf(kind).size }
+        yield { group: kind.group, plural: kind.plural, objects: watchCache.resource(kind).size }
   }
   const label = (place: Place, labels: Readonly<Record<string, string>>): Promise<void> =>
     changeObject(world, place, ({ metadata }) => {
@@ -226,13 +226,17 @@ function rewritten(
   }
 }
 
-function allocationOf({ context, registry, settings = {} }: ResourcesOptions, mirror: Mirror, serviceCidrs: readonly string[]): Allocation {
+function allocationOf(
+  { context, registry, settings = {} }: ResourcesOptions,
+  watchCache: WatchCache,
+  serviceCidrs: readonly string[],
+): Allocation {
   const addresses = registry.findKind({ group: 'networking.k8s.io', version: 'v1', kind: 'IPAddress' })
   const ranges = registry.findKind({ group: 'networking.k8s.io', version: 'v1', kind: 'ServiceCIDR' })
   if (!addresses || !ranges) return { claim: () => undefined }
   return createServiceAllocation({
     context,
-    mirror,
+    watchCache,
     addresses,
     ranges,
     serviceCidrs,

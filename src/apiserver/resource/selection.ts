@@ -3,8 +3,8 @@ import type { Kind } from '../../api/kind.js'
 import { type FieldSelector, parseFieldSelector, requiredFieldValue, SelectorError } from '../../api/meta/fields.js'
 import { type LabelRequirement, matchesLabels, parseLabelSelector } from '../../api/meta/labels.js'
 import { badRequest } from '../../api/meta/status.js'
+import type { StoredItem } from '../watch-cache/stored-item.js'
 import { presentObject } from './present.js'
-import type { StoredItem } from './stored-item.js'
 
 export interface Selection {
   /** No selector at all: everything in the namespace. */

@@ -1,7 +1,7 @@
 /**
  * update: what PUT, PATCH and the writing subresources have in common (registry.Store.Update). The new object is made
- * from the object as the mirror has it, and written only if the store still has that one; else it is made again from
- * what the store has. What the mirror showed is trusted only for success: an error or a no-op is checked against the
+ * from the object as the watch cache has it, and written only if the store still has that one; else it is made again from
+ * what the store has. What the watch cache showed is trusted only for success: an error or a no-op is checked against the
  * newest state before it is told.
  */
 import { omitEmpty } from '../../api/codec/omit-empty.js'
@@ -11,7 +11,8 @@ import { field, invalid, invalidObject } from '../../api/validation/field-path.j
 import type { KeyValue } from '../../store/protocol.js'
 import type { Attributes } from '../admission/attributes.js'
 import { mutated } from '../mutants.js'
-import type { ApiCall, ResourceTarget, Served } from '../request.js'
+import type { ApiCall, ResourceTarget, Served } from '../pipeline/request.js'
+import { StoredItem } from '../watch-cache/stored-item.js'
 import { type Companions, noCompanions } from './commit.js'
 import { createObject, dryItem } from './create.js'
 import { sameObject } from './equal.js'
@@ -20,7 +21,6 @@ import { dedupOwnerReferences, placeInNamespace, prepareForUpdate, type UpdateRu
 import { present } from './present.js'
 import { checkNameParameter, resourceOf } from './read.js'
 import { requestAttributes } from './request-attributes.js'
-import { StoredItem } from './stored-item.js'
 import { storedText } from './wire-form.js'
 import type { World } from './world.js'
 import { judgeWriter } from './writer-rights.js'
@@ -60,15 +60,15 @@ export interface Updated {
 export async function updateObject(world: World, request: UpdateRequest): Promise<Updated> {
   checkNameParameter(request.target)
   const { kind, namespace, name } = request.target
-  const shelf = world.mirror.shelf(kind)
+  const resourceCache = world.watchCache.resource(kind)
   const key = keyOf(kind, namespace, name)
-  let item = shelf.get(key)
+  let item = resourceCache.get(key)
   let current = false
   // Who else is asked is asked once, about the newest state.
   const outside = !request.ownWrite && world.admission.asksOutside(request.target.kind)
   const refresh = async (): Promise<void> => {
     await world.reader.fresh('', request.call)
-    item = shelf.get(key)
+    item = resourceCache.get(key)
     current = true
   }
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
@@ -92,7 +92,7 @@ export async function updateObject(world: World, request: UpdateRequest): Promis
     }
     if (outcome.type === 'surroundings') await refresh()
     else {
-      item = outcome.current && itemOf(shelf, { key, namespace, name }, outcome.current)
+      item = outcome.current && itemOf(resourceCache, { key, namespace, name }, outcome.current)
       current = true
     }
   }
@@ -164,15 +164,15 @@ async function write(world: World, { request, object: judged, item, attributes, 
   const changes = deletes || operations.length > 0 || world.store.isOutdated?.(item.key) === true
   if (!changes && sameObject(object, old) && item.isCurrent) return { type: 'same', item }
   if (dryRun) return { type: 'done', updated: { served: await dryItem(world, target, object, item.revision), created: false } }
-  const shelf = world.mirror.shelf(kind)
-  const text = storedText(await world.converter.toStorage(kind, object), shelf.form.schema)
+  const resourceCache = world.watchCache.resource(kind)
+  const text = storedText(await world.converter.toStorage(kind, object), resourceCache.form.schema)
   if (!changes && text === item.text) return { type: 'same', item }
   const given = deletes ? world.allocation.claim(kind, undefined, old) : undefined
   const committed = await world.committer.commit(
     {
       resource: resourceOf(kind),
       action: 'update',
-      shelf,
+      resourceCache,
       key: item.key,
       expected: item.revision,
       value: deletes ? undefined : encoder.encode(text),
@@ -184,7 +184,7 @@ async function write(world: World, { request, object: judged, item, attributes, 
   if (committed.type === 'conflict') return committed
   if (committed.type === 'refused') return { type: 'surroundings' }
   const { key, namespace, name } = item
-  const stored = new StoredItem({ key, namespace, name }, committed.revision, text, shelf.form)
+  const stored = new StoredItem({ key, namespace, name }, committed.revision, text, resourceCache.form)
   await world.converter.prepare(kind, [stored])
   return { type: 'done', updated: { served: present(kind, stored), created: false } }
 }
@@ -242,10 +242,10 @@ function checkUid({ kind, namespace, name }: ResourceTarget, object: KubeObject,
 }
 
 function itemOf(
-  shelf: ReturnType<World['mirror']['shelf']>,
+  resourceCache: ReturnType<World['watch-cache']['resourceCache']>,
   place: { key: string; namespace: string; name: string },
   { modRevision, value }: KeyValue,
 ): StoredItem {
-  const known = shelf.get(place.key)
-  return known?.revision === modRevision ? known : new StoredItem(place, modRevision, value, shelf.form)
+  const known = resourceCache.get(place.key)
+  return known?.revision === modRevision ? known : new StoredItem(place, modRevision, value, resourceCache.form)
 }

@@ -1,5 +1,5 @@
 /**
- * watch: the events of a kind from a revision on, through a selection. A watcher reads the shelf's log at its own pace;
+ * watch: the events of a kind from a revision on, through a selection. A watcher reads the resource cache's log at its own pace;
  * one that falls out of the log ends with 410 Expired and lists again, and nobody else notices.
  *
  *   initial     sendInitialEvents, which is implied by a resourceVersion that is unset or 0: ADDED for everything there is
@@ -17,15 +17,15 @@ import type { Context } from '../../kernel/context.js'
 import { prefixEnd } from '../../store/client.js'
 import type { Converter } from '../custom-resources/converter.js'
 import { type ApiServerMutant, mutated } from '../mutants.js'
-import type { Answer, ResourceTarget, ServedEvent } from '../request.js'
+import type { Answer, ResourceTarget, ServedEvent } from '../pipeline/request.js'
+import type { CacheEvent, Follower, ResourceCache } from '../watch-cache/resource-cache.js'
+import { type StoredItem, serve } from '../watch-cache/stored-item.js'
+import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { prefixOf } from './keys.js'
 import { type ListOptions, parseListOptions, parseResourceVersion } from './list-options.js'
-import type { Mirror } from './mirror.js'
 import { present } from './present.js'
 import type { Reader } from './read.js'
 import { type Selection, selectionOf } from './selection.js'
-import type { Follower, Shelf, ShelfEvent } from './shelf.js'
-import { type StoredItem, serve } from './stored-item.js'
 
 /** A watch without timeoutSeconds ends after this long, up to twice as long at random (--min-request-timeout). */
 const watchMsMin = 1_800_000
@@ -36,7 +36,7 @@ const batchEventsMax = 500
 
 export interface Watching {
   readonly context: Context
-  readonly mirror: Mirror
+  readonly watchCache: WatchCache
   readonly reader: Reader
   readonly converter: Pick<Converter, 'prepare'>
   /** Default 1800 (World). */
@@ -56,7 +56,7 @@ export async function watch(world: Watching, target: ResourceTarget, query: URLS
   if (initial && kind.versions?.webhook) {
     const prefix = prefixOf(kind, namespace)
     const pending = (): Promise<void> | undefined =>
-      world.converter.prepare(kind, world.mirror.shelf(kind).range(prefix, prefixEnd(prefix)))
+      world.converter.prepare(kind, world.watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
     for (let next = pending(); next; next = pending()) await next
   }
   return { type: 'watch', kind, events: new Watch(world, { kind, namespace, options, selection, initial, signal }) }
@@ -91,7 +91,7 @@ interface Beginning {
 class Watch extends Feed<Batch> {
   readonly #world: Watching
   readonly #settings: WatchSettings
-  readonly #shelf: Shelf
+  readonly #resourceCache: ResourceCache
   readonly #prefix: string
   /** Nothing up to this revision is told. */
   readonly #after: number
@@ -101,7 +101,7 @@ class Watch extends Feed<Batch> {
   #due: 'bookmark' | 'last-bookmark' | 'end' | undefined
   #wake: (() => void) | undefined
   #hasWaited = false
-  #judged: { readonly event: ShelfEvent; readonly told: ServedEvent | undefined } | undefined
+  #judged: { readonly event: CacheEvent; readonly told: ServedEvent | undefined } | undefined
   /** A webhook's work on the next events, or what came of it when it failed. */
   #conversion: Promise<void> | Error | undefined
 
@@ -109,16 +109,16 @@ class Watch extends Feed<Batch> {
     super()
     this.#world = world
     this.#settings = settings
-    this.#shelf = world.mirror.shelf(settings.kind)
+    this.#resourceCache = world.watchCache.resource(settings.kind)
     this.#prefix = prefixOf(settings.kind, settings.namespace)
     const after = settings.initial ? 0 : parseResourceVersion(settings.options.resourceVersion)
     this.#after = mutated(world.mutants, 'watch-before-its-list') ? Math.max(0, after - 30) : after
-    const shelf = this.#shelf
+    const resourceCache = this.#resourceCache
     this.#begin = {
-      snapshot: settings.initial ? shelf.range(this.#prefix, prefixEnd(this.#prefix)).filter(settings.selection.matches) : [],
-      revision: world.mirror.revision,
-      generation: shelf.generation,
-      ...(this.#after === 0 || mutated(world.mutants, 'watch-from-now') ? { place: shelf.end } : {}),
+      snapshot: settings.initial ? resourceCache.range(this.#prefix, prefixEnd(this.#prefix)).filter(settings.selection.matches) : [],
+      revision: world.watchCache.revision,
+      generation: resourceCache.generation,
+      ...(this.#after === 0 || mutated(world.mutants, 'watch-from-now') ? { place: resourceCache.end } : {}),
     }
   }
 
@@ -135,11 +135,11 @@ class Watch extends Feed<Batch> {
       if (end === undefined) return this.#wait(wake)
       const batch = this.#batch(follower, end)
       if (batch.length > 0) return batch
-      if (follower.cursor < this.#shelf.end) continue
+      if (follower.cursor < this.#resourceCache.end) continue
       if (this.#due === 'end') return over
       if (this.#due === undefined) return this.#wait(wake, follower)
       this.#due = undefined
-      if (this.#settings.options.allowWatchBookmarks) return [this.#bookmark(this.#world.mirror.revision, false)]
+      if (this.#settings.options.allowWatchBookmarks) return [this.#bookmark(this.#world.watchCache.revision, false)]
     }
   }
 
@@ -156,7 +156,7 @@ class Watch extends Feed<Batch> {
       concerns: kind.versions?.webhook ? () => true : (event) => this.#eventOf(event) !== undefined,
       wake: undefined,
     }
-    const following = this.#shelf.follow(follower)
+    const following = this.#resourceCache.follow(follower)
     const wake = (): void => this.#wake?.()
     const timers = this.#timers(wake)
     signal.addEventListener('abort', wake, { once: true })
@@ -174,7 +174,7 @@ class Watch extends Feed<Batch> {
   }
 
   #isOver(): boolean {
-    return this.#shelf.generation !== this.#begin.generation || this.#shelf.isRetired(this.#settings.kind)
+    return this.#resourceCache.generation !== this.#begin.generation || this.#resourceCache.isRetired(this.#settings.kind)
   }
 
   *#initialEvents(): Generator<Batch, void, void> {
@@ -187,20 +187,20 @@ class Watch extends Feed<Batch> {
 
   /** Where a watch after this revision begins. Throws 410 when that is forgotten. */
   #place(): number {
-    if (this.#after < this.#shelf.start) throw expired(`too old resource version: ${this.#after} (${this.#shelf.start})`)
-    return this.#shelf.placeAfter(this.#after)
+    if (this.#after < this.#resourceCache.start) throw expired(`too old resource version: ${this.#after} (${this.#resourceCache.start})`)
+    return this.#resourceCache.placeAfter(this.#after)
   }
 
   /** The place up to which events can be told; undefined while a webhook converts the next ones. Throws an ApiError 500. */
   #told({ cursor }: Follower): number | undefined {
     const { kind } = this.#settings
-    if (!kind.versions?.webhook) return this.#shelf.end
+    if (!kind.versions?.webhook) return this.#resourceCache.end
     if (this.#conversion instanceof Error) throw this.#conversion
     if (this.#conversion) return undefined
-    const end = Math.min(this.#shelf.end, cursor + batchEventsMax)
+    const end = Math.min(this.#resourceCache.end, cursor + batchEventsMax)
     const items: StoredItem[] = []
     for (let at = cursor; at < end; at++) {
-      const event = this.#shelf.event(at)
+      const event = this.#resourceCache.event(at)
       if (event) items.push(event.item, ...(event.previous ? [event.previous] : []))
     }
     const pending = this.#world.converter.prepare(kind, items)
@@ -217,21 +217,21 @@ class Watch extends Feed<Batch> {
   #batch(follower: Follower, end: number): ServedEvent[] {
     const batch: ServedEvent[] = []
     for (; follower.cursor < end && batch.length < batchEventsMax; follower.cursor++) {
-      if (this.#shelf.forgotten(follower.cursor)) throw expired('too old resource version: the watch fell too far behind')
-      const event = this.#eventOf(this.#shelf.event(follower.cursor) as ShelfEvent)
+      if (this.#resourceCache.forgotten(follower.cursor)) throw expired('too old resource version: the watch fell too far behind')
+      const event = this.#eventOf(this.#resourceCache.event(follower.cursor) as CacheEvent)
       if (event) batch.push(event)
     }
     return batch
   }
 
   /** What the watcher is told of an event; asked twice in a row: to be woken, and when it comes. */
-  #eventOf(event: ShelfEvent): ServedEvent | undefined {
+  #eventOf(event: CacheEvent): ServedEvent | undefined {
     if (event !== this.#judged?.event) this.#judged = { event, told: this.#judge(event) }
     return this.#judged.told
   }
 
   /** An object that leaves the selection is DELETED, one that enters it ADDED. */
-  #judge({ type, revision, item, previous }: ShelfEvent): ServedEvent | undefined {
+  #judge({ type, revision, item, previous }: CacheEvent): ServedEvent | undefined {
     const { kind, namespace, selection } = this.#settings
     if (namespace !== '' && item.namespace !== namespace) return undefined
     // A watch from a revision that is still to come says nothing until then.

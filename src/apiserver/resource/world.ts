@@ -8,9 +8,9 @@ import type { Authorizer } from '../authz/authorizer.js'
 import type { Converter } from '../custom-resources/converter.js'
 import type { ClearStore } from '../encryption/store.js'
 import type { ApiServerMutant } from '../mutants.js'
+import type { Lookup } from '../watch-cache/lookup.js'
+import type { WatchCache } from '../watch-cache/watch-cache.js'
 import type { Committer } from './commit.js'
-import type { Lookup } from './lookup.js'
-import type { Mirror } from './mirror.js'
 import type { AccessQuestion, TokenClaims } from './options.js'
 import type { Reader } from './read.js'
 
@@ -20,7 +20,7 @@ export interface World {
   readonly store: ClearStore
   /** Names of the store's actors; for componentstatuses. */
   readonly storeNames: readonly string[]
-  readonly mirror: Mirror
+  readonly watchCache: WatchCache
   readonly reader: Reader
   readonly committer: Committer
   readonly converter: Converter

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../api/meta/object.js'
 import type { FieldError } from '../../api/validation/field-path.js'
 import { forbiddenRequest } from '../authz/forbidden.js'
 import { whenAnswered } from '../authz/unanswered.js'
-import type { ApiCall, ResourceTarget } from '../request.js'
+import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 import type { World } from './world.js'
 
 type Write = {

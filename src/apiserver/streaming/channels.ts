@@ -4,8 +4,8 @@
  * half-close: channel 255 names a channel that gets no more bytes.
  */
 import { ApiError, badRequest } from '../../api/meta/status.js'
-import type { Incoming, MessageSocket, Reply } from '../listener.js'
-import type { Answer, ChannelSession } from '../request.js'
+import type { Answer, ChannelSession } from '../pipeline/request.js'
+import type { Incoming, MessageSocket, Reply } from '../ports/listener.js'
 import { offeredProtocols } from './negotiate.js'
 
 /** v5's channel that closes others. */

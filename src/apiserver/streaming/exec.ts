@@ -8,8 +8,8 @@ import { codeOf, messageOf } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { Stream } from '../../kernel/stream.js'
 import { type ExecDown, type ExecParams, type ExecUp, type KubeletProtocol, kubeletName } from '../../node/kubelet/protocol.js'
-import type { Answer, ApiCall, ChannelSession, ResourceTarget } from '../request.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { Answer, ApiCall, ChannelSession, ResourceTarget } from '../pipeline/request.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 import { containerOf, kubeletError, placed, podOf } from './pod.js'
 
 /** Channels of remote commands. */

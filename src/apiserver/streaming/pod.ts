@@ -5,8 +5,8 @@
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, badRequest, notFound } from '../../api/meta/status.js'
 import type { Container, PodSpec } from '../../api/types/core-v1.js'
-import type { ResourceTarget } from '../request.js'
-import type { Lookup } from '../resource/lookup.js'
+import type { ResourceTarget } from '../pipeline/request.js'
+import type { Lookup } from '../watch-cache/lookup.js'
 
 export interface PodPlace {
   readonly namespace: string

@@ -1,6 +1,7 @@
 /** A session of channels over SPDY/3.1: each channel is a stream that the client opens, named by its header streamType. */
-import type { CreateHeaderCompression, Incoming, Reply } from '../listener.js'
-import type { Answer, ChannelSession } from '../request.js'
+
+import type { Answer, ChannelSession } from '../pipeline/request.js'
+import type { CreateHeaderCompression, Incoming, Reply } from '../ports/listener.js'
 import { ByteQueue } from './byte-queue.js'
 import { type SpdyStream, serveSpdy } from './spdy.js'
 import { spdyReply } from './upgrade.js'

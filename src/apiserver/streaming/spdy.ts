@@ -4,7 +4,7 @@
  * holds up its connection. draft-mbelshe-httpbis-spdy-00; versions in frames are 3.
  */
 import { joinBytes } from '../../base/bytes.js'
-import type { ByteDuplex, CreateHeaderCompression, HeaderCompression } from '../listener.js'
+import type { ByteDuplex, CreateHeaderCompression, HeaderCompression } from '../ports/listener.js'
 import { ByteQueue } from './byte-queue.js'
 import { spdyDictionary } from './spdy-dictionary.js'
 

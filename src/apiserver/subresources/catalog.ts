@@ -1,5 +1,5 @@
 /** Which subresources the back half serves, beside status, and by what. */
-import type { Answer, ApiCall, ResourceTarget } from '../request.js'
+import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
 import type { World } from '../resource/world.js'
 import { binding } from './binding.js'
 import { eviction } from './eviction.js'

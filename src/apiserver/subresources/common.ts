@@ -2,7 +2,7 @@
 import type { GroupVersionKind, KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
-import type { ApiCall, ResourceTarget } from '../request.js'
+import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { requestAttributes } from '../resource/request-attributes.js'
 import type { World } from '../resource/world.js'
 

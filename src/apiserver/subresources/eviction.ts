@@ -10,7 +10,7 @@ import { formatTime } from '../../api/meta/time.js'
 import type { Pod, PodCondition } from '../../api/types/core-v1.js'
 import type { Eviction, PodDisruptionBudget } from '../../api/types/policy-v1.js'
 import { mutated } from '../mutants.js'
-import type { Answer, ApiCall, ResourceTarget } from '../request.js'
+import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { deleteObject } from '../resource/delete.js'
 import { checked } from '../resource/delete-options.js'
@@ -153,7 +153,7 @@ function budgetIsBehind(name: string): ApiError {
 
 /** Tells why the pod goes; gives its new resourceVersion. */
 async function condition(world: World, call: ApiCall, target: ResourceTarget): Promise<string | undefined> {
-  if (!world.mirror.shelf(target.kind).get(keyOf(target.kind, target.namespace, target.name))) return undefined
+  if (!world.watchCache.resource(target.kind).get(keyOf(target.kind, target.namespace, target.name))) return undefined
   const now = formatTime(world.context.clock.now())
   const { served } = await updateObject(world, {
     call,

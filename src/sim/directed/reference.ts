@@ -3,7 +3,7 @@
  * watch, and what there was at the end. Sieve (OSDI 2022) calls it the reference run. Read next: points.ts.
  */
 import type { KubeObject } from '../../api/meta/object.js'
-import { type RequestInfo, requestInfo } from '../../apiserver/router.js'
+import { type RequestInfo, requestInfo } from '../../apiserver/pipeline/router.js'
 import type { RequestSelector } from '../../chaos/faults/api.js'
 import { matchesActor, matchesGlob } from '../../kernel/faults.js'
 import type { StageObserver } from '../../kernel/recording.js'

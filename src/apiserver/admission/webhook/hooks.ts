@@ -6,7 +6,7 @@ import type { Kind } from '../../../api/kind.js'
 import { type LabelQuery, labelSelectorQuery } from '../../../api/meta/labels.js'
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { MutatingWebhook, MutatingWebhookConfiguration } from '../../../api/types/admissionregistration-v1.js'
-import type { Lookup } from '../../resource/lookup.js'
+import type { Lookup } from '../../watch-cache/lookup.js'
 
 export interface Hook {
   /** Of its configuration. */

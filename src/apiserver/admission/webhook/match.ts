@@ -7,7 +7,7 @@ import { type LabelQuery, type Labels, matchesLabels } from '../../../api/meta/l
 import { ApiError, notFound } from '../../../api/meta/status.js'
 import type { Registry } from '../../../api/registry.js'
 import type { RuleWithOperations } from '../../../api/types/admissionregistration-v1.js'
-import type { Lookup } from '../../resource/lookup.js'
+import type { Lookup } from '../../watch-cache/lookup.js'
 import type { Attributes } from '../attributes.js'
 import { namespaceOf } from './subject.js'
 

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import type { Status } from '../../../api/meta/status.js'
 import type { Registry } from '../../../api/registry.js'
 import { textOfBase64 } from '../../../base/bytes.js'
-import type { Review } from '../../webhook-client.js'
+import type { Review } from '../../egress/webhook-client.js'
 import type { Attributes } from '../attributes.js'
 import { bodyKind, nameOf, namespaceOf, resourceOfKind } from './subject.js'
 

@@ -1,0 +1,194 @@
+/** The objects that every cluster has from the start, as data; see bootstrap.ts for how they get there. */
+import { trackingConfigMap } from '../../api/meta/secret-tokens.js'
+import type { BootstrapObject } from '../resource/options.js'
+
+/** Where an API server is reached. */
+export interface ServerAddress {
+  readonly ip: string
+  readonly port: number
+}
+
+export interface KubernetesService {
+  /** The cluster address of default/kubernetes. */
+  readonly address: string
+  readonly advertise: ServerAddress
+  /** In the API's form. */
+  readonly now: string
+  readonly serviceCidrs: readonly string[]
+  /** Data of the ConfigMap extension-apiserver-authentication. */
+  readonly authenticationConfig: Readonly<Record<string, string>>
+}
+
+const namespaceNames = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
+const serviceLabels = { component: 'apiserver', provider: 'kubernetes' }
+const port = { name: 'https', port: 443, protocol: 'TCP' }
+
+/** In the order in which they are made: namespaces before what is in them. */
+export function systemObjects(service: KubernetesService): BootstrapObject[] {
+  return [
+    ...namespaceNames.map((name) => namespace(name)),
+    priorityClass('system-node-critical', 2_000_001_000, 'Used for system critical pods that must not be moved from their current node.'),
+    priorityClass(
+      'system-cluster-critical',
+      2_000_000_000,
+      'Used for system critical pods that must run in the cluster, but can be moved to another node if necessary.',
+    ),
+    kubernetesService(service),
+    serverLease(service.advertise, service.now),
+    ...serviceEndpoints([service.advertise]),
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'ServiceCIDR',
+      metadata: { name: 'kubernetes' },
+      spec: { cidrs: [...service.serviceCidrs] },
+      status: readyCidr,
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'extension-apiserver-authentication', namespace: 'kube-system' },
+      data: service.authenticationConfig,
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: trackingConfigMap, namespace: 'kube-system' },
+      // Since when Secrets tell the last use of their tokens.
+      data: { since: service.now.slice(0, 10) },
+    },
+  ]
+}
+
+const readyCidr = {
+  conditions: [
+    {
+      type: 'Ready',
+      status: 'True',
+      reason: '',
+      message: 'Kubernetes default Service CIDR is ready',
+      lastTransitionTime: '1970-01-01T00:00:00Z',
+    },
+  ],
+}
+
+function namespace(name: string): BootstrapObject {
+  return {
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name, labels: { 'kubernetes.io/metadata.name': name } },
+    spec: { finalizers: ['kubernetes'] },
+    status: { phase: 'Active' },
+  }
+}
+
+function priorityClass(name: string, value: number, description: string): BootstrapObject {
+  return {
+    apiVersion: 'scheduling.k8s.io/v1',
+    kind: 'PriorityClass',
+    metadata: { name },
+    value,
+    description,
+    preemptionPolicy: 'PreemptLowerPriority',
+  }
+}
+
+function kubernetesService({ address, advertise }: KubernetesService): BootstrapObject {
+  const metadata = { name: 'kubernetes', namespace: 'default', labels: serviceLabels }
+  return clusterService(metadata, address, [{ ...port, targetPort: advertise.port }])
+}
+
+/** A Service without a selector. */
+function clusterService(metadata: BootstrapObject['metadata'], address: string, ports: readonly object[]): BootstrapObject {
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata,
+    spec: {
+      type: 'ClusterIP',
+      clusterIP: address,
+      clusterIPs: [address],
+      ports,
+      sessionAffinity: 'None',
+      ipFamilies: [familyOf(address)],
+      ipFamilyPolicy: 'SingleStack',
+      internalTrafficPolicy: 'Cluster',
+    },
+    status: { loadBalancer: {} },
+  }
+}
+
+const namePorts = [
+  { name: 'dns', port: 53, protocol: 'UDP' },
+  { name: 'dns-tcp', port: 53, protocol: 'TCP' },
+]
+
+/** The Service by which Pods find the cluster's DNS, as kubeadm makes it, and the one endpoint it has. */
+export function nameService(address: string, server: ServerAddress): BootstrapObject[] {
+  return [
+    clusterService(
+      { name: 'kube-dns', namespace: 'kube-system', labels: nameServiceLabels },
+      address,
+      namePorts.map((one) => ({ ...one, targetPort: server.port })),
+    ),
+    {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: { name: 'kube-dns', namespace: 'kube-system', labels: { ...nameServiceLabels, [serviceNameLabel]: 'kube-dns' } },
+      addressType: familyOf(server.ip),
+      endpoints: [{ addresses: [server.ip], conditions: { ready: true } }],
+      ports: namePorts.map((one) => ({ ...one, port: server.port })),
+    },
+  ]
+}
+
+const nameServiceLabels = { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
+
+/** Marks the Leases of API servers. */
+export const identityLabel = 'apiserver.kubernetes.io/identity'
+export const serviceNameLabel = 'kubernetes.io/service-name'
+
+/** The Lease by which an API server says that it lives, and where. */
+export function serverLease({ ip, port }: ServerAddress, renewTime: string): BootstrapObject {
+  return {
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: {
+      name: `apiserver-${ip.replaceAll(':', '-')}-${port}`.replaceAll(/-+/g, '-'),
+      namespace: 'kube-system',
+      labels: { [identityLabel]: 'kube-apiserver' },
+    },
+    spec: { holderIdentity: `${ip}:${port}`, leaseDurationSeconds: 15, renewTime },
+  }
+}
+
+/** The endpoints of default/kubernetes for these servers. A slice has one list of ports: each port has its own. */
+export function serviceEndpoints(servers: readonly ServerAddress[]): BootstrapObject[] {
+  const ports = [...new Set(servers.map((one) => one.port))].sort((a, b) => a - b)
+  const groups = ports.map((number) => ({
+    number,
+    ips: [...new Set(servers.filter((one) => one.port === number).map(({ ip }) => ip))].sort(),
+  }))
+  const endpoints = {
+    apiVersion: 'v1',
+    kind: 'Endpoints',
+    metadata: { name: 'kubernetes', namespace: 'default', labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    subsets: groups.map(({ number, ips }) => ({ addresses: ips.map((ip) => ({ ip })), ports: [{ ...port, port: number }] })),
+  }
+  const slices = groups.map(({ number, ips }, i) => ({
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: {
+      name: i === 0 ? 'kubernetes' : `kubernetes-${number}`,
+      namespace: 'default',
+      labels: { [serviceNameLabel]: 'kubernetes' },
+    },
+    addressType: familyOf(ips[0] ?? ''),
+    endpoints: ips.map((ip) => ({ addresses: [ip], conditions: { ready: true } })),
+    ports: [{ ...port, port: number }],
+  }))
+  return [endpoints, ...slices]
+}
+
+function familyOf(address: string): 'IPv4' | 'IPv6' {
+  return address.includes(':') ? 'IPv6' : 'IPv4'
+}

@@ -1,0 +1,150 @@
+/**
+ * Calls webhooks, admission's and conversion's alike: a review goes out, a review comes back (apiserver/pkg/util/webhook
+ * and client-go's rest client, whose words failures have).
+ */
+import { exact, exactJson, parseExact } from '../../api/codec/exact-json.js'
+import { parseJson } from '../../api/codec/json-text.js'
+import { parseApiVersion } from '../../api/meta/object.js'
+import type { Status } from '../../api/meta/status.js'
+import type { WebhookClientConfig } from '../../api/types/admissionregistration-v1.js'
+import { textOfBase64 } from '../../base/bytes.js'
+import { messageOf } from '../../base/errors.js'
+import type { Random } from '../../base/random.js'
+import type { RemoteEndpoint } from '../authn/protocol.js'
+import { type NetworkAddress, type Outbound, type OutboundResponse, reasonOf } from '../ports/outbound.js'
+import type { Lookup } from '../watch-cache/lookup.js'
+import { serviceAddress } from './service-address.js'
+
+export interface Review {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly [field: string]: unknown
+}
+
+export interface WebhookCall {
+  readonly client: WebhookClientConfig
+  readonly review: Review
+  readonly timeoutMs: number
+  /** Whether the webhook is told how long it has, by the query. */
+  readonly tellsTimeout: boolean
+  readonly userAgent: string
+  readonly signal?: AbortSignal | undefined
+}
+
+/** Resolves with the answer, of the review's own kind and version. Rejects with an Error whose message is upstream's. */
+export type CallWebhook = (call: WebhookCall) => Promise<Review>
+
+export interface WebhookClientOptions {
+  /** Absent on a stage without a network: then nothing answers. */
+  readonly outbound?: Outbound | undefined
+  readonly lookup: Lookup
+  readonly random: Random
+}
+
+/** Endpoints that are kept, and with them their connections. */
+const endpointsMax = 200
+const httpsPort = 443
+
+export function createWebhookClient({ outbound, lookup, random }: WebhookClientOptions): CallWebhook {
+  const endpoints = new Map<string, RemoteEndpoint>()
+  const endpointOf = (client: WebhookClientConfig, query: string): RemoteEndpoint => {
+    const key = JSON.stringify([client, query])
+    const known = endpoints.get(key)
+    if (known) return known
+    if (endpoints.size >= endpointsMax) endpoints.delete(endpoints.keys().next().value as string)
+    const made = makeEndpoint(client, query)
+    endpoints.set(key, made)
+    return made
+  }
+  return async ({ client, review, timeoutMs, tellsTimeout, userAgent, signal }) => {
+    const endpoint = endpointOf(client, tellsTimeout ? `?timeout=${Math.ceil(timeoutMs / 1000)}s` : '')
+    let response: OutboundResponse
+    try {
+      if (!outbound) throw new Error('dial tcp: network is unreachable')
+      const at = addressOf(client, lookup, random)
+      response = await outbound.request(endpoint, { method: 'POST', body: exactJson(review), timeoutMs, userAgent, at, signal })
+    } catch (error) {
+      throw new Error(`Post ${JSON.stringify(endpoint.url)}: ${reasonOf(error)}`, { cause: error })
+    }
+    return answerOf(response, review)
+  }
+}
+
+/** The webhook answers with an error's code. */
+export class WebhookRefusal extends Error {
+  readonly code: number
+  constructor(code: number, message: string) {
+    super(message)
+    this.code = code
+  }
+}
+
+function addressOf({ service }: WebhookClientConfig, lookup: Lookup, random: Random): NetworkAddress | undefined {
+  return service && serviceAddress(lookup, random, { ...service, port: service.port ?? httpsPort })
+}
+
+function makeEndpoint({ url, service, caBundle }: WebhookClientConfig, query: string): RemoteEndpoint {
+  const ca = caBundle ? { ca: textOfBase64(caBundle) } : {}
+  if (!service) return { url: `${url}${query}`, ...ca }
+  const serverName = `${service.name}.${service.namespace}.svc`
+  return { url: `https://${serverName}:${service.port ?? httpsPort}${service.path ?? '/'}${query}`, serverName, ...ca }
+}
+
+function answerOf({ status, body }: OutboundResponse, { kind, apiVersion }: Review): Review {
+  if (status < 200 || status > 206) throw new WebhookRefusal(status, refusalOf(status, body))
+  if (body === '') throw new Error(`0-length response with status code: ${status} and content type: application/json`)
+  const answer = parsed(body)
+  if (typeof answer !== 'object' || answer === null)
+    throw new Error("couldn't get version/kind; json parse error: json: cannot unmarshal the answer into an object")
+  const other = (answer.kind && answer.kind !== kind) || (answer.apiVersion && answer.apiVersion !== apiVersion)
+  if (other) throw new Error(mismatch(answer, { kind, apiVersion }))
+  return { kind: '', apiVersion: '', ...answer }
+}
+
+/** Go's words for what is no JSON come with the parser that knows them; it is the slower one. */
+function parsed(body: string): Partial<Review> {
+  try {
+    return parseExact(body) as Partial<Review>
+  } catch {
+    try {
+      return exact(parseJson(body).value) as Partial<Review>
+    } catch (error) {
+      throw new Error(`couldn't get version/kind; json parse error: ${messageOf(error)}`)
+    }
+  }
+}
+
+/** What the serializer says of another kind or version than the one that went out. */
+function mismatch({ kind = '', apiVersion = '' }: Partial<Review>, sent: Pick<Review, 'kind' | 'apiVersion'>): string {
+  const [was, is] = [parseApiVersion(apiVersion), parseApiVersion(sent.apiVersion)]
+  if (kind === sent.kind && was && was.group === is?.group && /^v1(beta1)?$/.test(was.version))
+    return `converting (${was.version}.${kind}) to (${is.version}.${kind}): unknown conversion`
+  return `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)} in scheme "pkg/runtime/scheme.go:111"`
+}
+
+const refusals: Readonly<Record<number, string>> = {
+  400: 'the server rejected our request for an unknown reason',
+  401: 'the server has asked for the client to provide credentials',
+  404: 'the server could not find the requested resource',
+  405: 'the server does not allow this method on the requested resource',
+  409: 'the server reported a conflict',
+  422: 'the server rejected our request due to an error in our request',
+  429: 'the server has received too many requests and has asked us to try again later',
+  503: 'the server is currently unable to handle the request',
+  504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
+}
+
+/** The message of an answer that is no review: its Status's own, else what its code means (NewGenericServerResponse). */
+function refusalOf(code: number, body: string): string {
+  try {
+    const { kind, message } = JSON.parse(body) as Partial<Status>
+    if (kind === 'Status' && message) return message
+  } catch {
+    // Then it is text.
+  }
+  const text = body.trim() || 'unknown'
+  if (code === 403 || code === 406 || code === 415) return text
+  if (refusals[code]) return refusals[code]
+  if (code >= 500) return `an error on the server (${JSON.stringify(text)}) has prevented the request from succeeding`
+  return `the server responded with the status code ${code} but did not return more information`
+}

@@ -1,0 +1,104 @@
+/** What is looked at only when somebody scrapes: which build this is, how much is stored, and what the process uses. */
+import type { APIService } from '../../api/types/apiregistration-v1.js'
+import type { Context } from '../../kernel/context.js'
+import type { StoreProtocol } from '../../store/protocol.js'
+import type { Gauge, Metrics } from '../../telemetry/metrics.js'
+import { versionInfo } from '../routes/version.js'
+import type { Lookup } from '../watch-cache/lookup.js'
+
+const apiServices = { group: 'apiregistration.k8s.io', resource: 'apiservices' }
+/** How long a scrape waits for one replica of the store. */
+const statusMsMax = 1_000
+
+/** Of the whole process, in which other actors run too. */
+export interface ProcessUsage {
+  readonly cpuSeconds: number
+  readonly residentBytes: number
+  /** Seconds since the epoch. */
+  readonly startedAt: number
+  readonly virtualBytes: number
+  readonly openFiles: number
+  readonly openFilesMax: number
+}
+
+export interface StoredKind {
+  readonly group: string
+  readonly plural: string
+  readonly objects: number
+}
+
+export interface GaugeSources {
+  readonly metrics: Metrics
+  readonly stored?: (() => Iterable<StoredKind>) | undefined
+  /** Absent on a stage that has no process of its own. */
+  readonly usage?: (() => ProcessUsage) | undefined
+  /** Of everything that the store keeps; undefined when it does not say. */
+  readonly storedBytes?: (() => Promise<number | undefined>) | undefined
+  readonly lookup: Pick<Lookup, 'list'>
+}
+
+/** Brings them up to date; called before every scrape. */
+export function createGauges({ metrics, stored, usage, storedBytes, lookup }: GaugeSources): () => Promise<void> {
+  const { major, minor, gitVersion, gitCommit, gitTreeState, buildDate, goVersion, compiler, platform } = versionInfo
+  metrics.gauge('kubernetes_build_info', 'Which build of Kubernetes this is; always 1.').set(1, {
+    major,
+    minor,
+    git_version: gitVersion,
+    git_commit: gitCommit,
+    git_tree_state: gitTreeState,
+    build_date: buildDate,
+    go_version: goVersion,
+    compiler,
+    platform,
+  })
+  const objects = stored && metrics.gauge('apiserver_resource_objects', 'Number of stored objects by resource.')
+  const older =
+    stored && metrics.gauge('apiserver_storage_objects', 'Number of stored objects by kind; apiserver_resource_objects has followed it.')
+  const size = storedBytes && metrics.gauge('apiserver_storage_size_bytes', 'Size of the storage database in bytes.')
+  const unavailable = metrics.gauge('aggregator_unavailable_apiservice', 'APIServices which are marked as unavailable, by name.')
+  const used = usage && processGauges(metrics)
+  return async () => {
+    for (const one of [objects, older, unavailable]) one?.reset()
+    for (const { group, plural, objects: count } of stored?.() ?? []) {
+      objects?.set(count, { group, resource: plural })
+      older?.set(count, { resource: group === '' ? plural : `${plural}.${group}` })
+    }
+    for (const { metadata, status } of lookup.list(apiServices) as unknown as APIService[]) {
+      const isAvailable = status?.conditions?.some(({ type, status: state }) => type === 'Available' && state === 'True')
+      unavailable.set(isAvailable ? 0 : 1, { name: metadata?.name ?? '' })
+    }
+    if (usage) used?.(usage())
+    const bytes = await storedBytes?.()
+    if (bytes !== undefined) size?.set(bytes, { storage_cluster_id: 'etcd-0' })
+  }
+}
+
+function processGauges(metrics: Metrics): (usage: ProcessUsage) => void {
+  const cpu = metrics.counter('process_cpu_seconds_total', 'Total user and system CPU time spent in seconds.')
+  let cpuSeconds = 0
+  const gauges: Readonly<Record<Exclude<keyof ProcessUsage, 'cpuSeconds'>, Gauge>> = {
+    residentBytes: metrics.gauge('process_resident_memory_bytes', 'Resident memory size in bytes.'),
+    virtualBytes: metrics.gauge('process_virtual_memory_bytes', 'Virtual memory size in bytes.'),
+    startedAt: metrics.gauge('process_start_time_seconds', 'Start time of the process since the epoch in seconds.'),
+    openFiles: metrics.gauge('process_open_fds', 'Number of open file descriptors.'),
+    openFilesMax: metrics.gauge('process_max_fds', 'Maximum number of open file descriptors.'),
+  }
+  return (usage) => {
+    cpu.add(usage.cpuSeconds - cpuSeconds)
+    cpuSeconds = usage.cpuSeconds
+    for (const [name, gauge] of Object.entries(gauges)) gauge.set(usage[name as keyof typeof gauges])
+  }
+}
+
+/** How much the store keeps, as the first replica that answers in time tells it. */
+export async function storedBytes(context: Context, replicas: readonly string[]): Promise<number | undefined> {
+  for (const replica of replicas) {
+    const status = context.actor<StoreProtocol>(replica).call('status', {}, { timeoutMs: statusMsMax })
+    const bytes = await status.then(
+      (found) => found.bytes,
+      () => undefined,
+    )
+    if (bytes !== undefined) return bytes
+  }
+  return undefined
+}

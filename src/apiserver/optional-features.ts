@@ -1,0 +1,92 @@
+/** What only an API server has that was told so: further ways to tell who asks, and values that are encrypted in the store. */
+import type { Registry } from '../api/registry.js'
+import { CodedError } from '../base/errors.js'
+import type { Context } from '../kernel/context.js'
+import type { StoreClient } from '../store/client.js'
+import type { AuditPorts } from './audit/audit.js'
+import type { TokenAuthenticator } from './authn/chain.js'
+import { createOidc } from './authn/oidc.js'
+import { createTokenWebhook } from './authn/token-webhook.js'
+import type { Authorizer } from './authz/authorizer.js'
+import type { AccessWebhookSettings } from './authz/protocol.js'
+import { createAccessWebhook } from './authz/webhook.js'
+import type { Ciphers } from './encryption/ciphers.js'
+import { type ClearStore, encryptStore } from './encryption/store.js'
+import { flowControlDefault } from './flowcontrol/protocol.js'
+import type { Crypto } from './ports/crypto.js'
+import type { Forwarding } from './ports/forwarding.js'
+import type { ApiServerSettings } from './protocol.js'
+
+/** Absent on a stage that has no such thing. */
+export interface ExtraPorts extends AuditPorts {
+  readonly ciphers?: Ciphers
+  readonly forwarding?: Forwarding
+}
+
+/** Those who know tokens from elsewhere, in the order in which they are asked. Throws code 'NoSuchPort'. */
+export function tokenAuthenticators(
+  { clock, log }: Pick<Context, 'clock' | 'log'>,
+  crypto: Crypto,
+  { jwtAuthenticators = [], tokenWebhook }: ApiServerSettings,
+  { outbound }: ExtraPorts,
+): readonly TokenAuthenticator[] {
+  if (jwtAuthenticators.length === 0 && !tokenWebhook) return []
+  if (!outbound) throw missing('ask others about tokens')
+  return [
+    ...jwtAuthenticators.map((settings) => createOidc({ settings, clock, log, crypto, outbound })),
+    ...(tokenWebhook ? [createTokenWebhook({ settings: tokenWebhook, clock, log, crypto, outbound })] : []),
+  ]
+}
+
+/** Authorizers that ask another server. What it gives throws code 'NoSuchPort'. */
+export function accessWebhooks({ clock, log }: Pick<Context, 'clock' | 'log'>, { outbound }: ExtraPorts) {
+  return (settings: AccessWebhookSettings): Authorizer => {
+    if (!outbound) throw missing('ask others what users may')
+    return createAccessWebhook({ settings, clock, log, outbound })
+  }
+}
+
+/** The store as the server sees it. Throws code 'NoSuchPort'. */
+export function storeInTheClear(
+  store: StoreClient,
+  { encryption }: ApiServerSettings,
+  { ciphers }: ExtraPorts,
+  registry: Registry,
+): ClearStore {
+  if (!encryption) return store
+  if (!ciphers) throw missing('encrypt values')
+  return encryptStore(store, encryption, ciphers, registry)
+}
+
+/** The settings as anybody who may read them may see them: numbers, words and switches, no keys or tokens. */
+export function shownSettings(settings: ApiServerSettings): Readonly<Record<string, unknown>> {
+  const {
+    anonymous = true,
+    bootstrapTokens = true,
+    authorizers = [{ type: 'Node' }, { type: 'RBAC' }],
+    requestTimeoutMs = 60_000,
+    flowControl = flowControlDefault,
+  } = settings
+  const { watchSecondsMin = 1800, eventTtlMs = 3_600_000, apisOn = [], apisOff = [], gatesOn = [], admissionPluginsOff = [] } = settings
+  return {
+    anonymous,
+    bootstrapTokens,
+    authorizationModes: authorizers.map(({ type }) => type),
+    requestTimeoutMs,
+    watchSecondsMin,
+    eventTtlMs,
+    apisOn,
+    apisOff,
+    gatesOn,
+    admissionPluginsOff,
+    flowControl,
+    tokenIssuers: settings.jwtAuthenticators?.map(({ issuer }) => issuer.url) ?? [],
+    encrypted:
+      settings.encryption?.resources.map(({ resources, providers }) => ({ resources, providers: providers.map(({ type }) => type) })) ?? [],
+    auditRules: settings.audit?.policy.rules.length ?? 0,
+  }
+}
+
+function missing(what: string): CodedError {
+  return new CodedError('NoSuchPort', `Cannot ${what}: this stage has no port for it`)
+}

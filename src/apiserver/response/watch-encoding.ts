@@ -1,0 +1,128 @@
+/**
+ * Watches to bytes: an event a line in JSON, an event a frame in protobuf. An event is encoded once for all watchers who
+ * want it in its own form. What the events throw as an ApiError becomes an ERROR event.
+ */
+import { unframed } from '../../api/codec/protobuf-frames.js'
+import type { Kind } from '../../api/kind.js'
+import { ApiError, type Status } from '../../api/meta/status.js'
+import { joinBytes } from '../../base/bytes.js'
+import { Feed, later, over } from '../../base/feed.js'
+import type { FollowedWatch } from '../metrics/requests.js'
+import type { Answer, Served, ServedEvent } from '../pipeline/request.js'
+import { type Encoding, objectText } from './encoding.js'
+import { protobufType } from './protobuf-encoding.js'
+import { tableOf } from './table.js'
+
+/** One chunk for each batch of events. */
+export class EncodedWatch extends Feed<Uint8Array> {
+  readonly #answer: Extract<Answer, { type: 'watch' }>
+  readonly #encoding: Encoding
+  #followed: FollowedWatch | undefined
+  #isFirst = true
+  #isOver = false
+
+  constructor(answer: Extract<Answer, { type: 'watch' }>, encoding: Encoding) {
+    super()
+    this.#answer = answer
+    this.#encoding = encoding
+  }
+
+  take(wake: () => void): Uint8Array | typeof later | typeof over {
+    if (this.#isOver) return over
+    this.#followed ??= this.#encoding.follow?.()
+    try {
+      const batch = this.#answer.events.take(wake)
+      return batch === later || batch === over ? batch : this.#encode(batch)
+    } catch (error) {
+      this.#isOver = true
+      if (error instanceof ApiError) return this.#error(error.status)
+      this.#encoding.failed(error)
+      throw error
+    }
+  }
+
+  close(): void {
+    this.#isOver = true
+    this.#answer.events.close()
+    this.#followed?.ended()
+    this.#followed = undefined
+  }
+
+  #encode(batch: readonly ServedEvent[]): Uint8Array {
+    this.#followed?.sent(batch.length)
+    const parts = batch.map((event) => {
+      const bytes = eventBytes(event, this.#answer.kind, this.#encoding, this.#isFirst)
+      this.#isFirst = false
+      return bytes
+    })
+    return parts.length === 1 ? (parts[0] as Uint8Array) : joined(parts)
+  }
+
+  #error(status: Status): Uint8Array {
+    const { format, protobuf } = this.#encoding
+    return format === 'protobuf' ? protobuf.error(status) : lineOf('ERROR', JSON.stringify(status))
+  }
+}
+
+export function watchContentType({ format }: Pick<Encoding, 'format'>): string {
+  return format === 'protobuf' ? `${protobufType};stream=watch` : 'application/json'
+}
+
+/** The events of a chunk, one by one, as WebSocket messages carry them. */
+export function* messagesOf(chunk: Uint8Array, { format }: Pick<Encoding, 'format'>): Generator<string | Uint8Array> {
+  if (format === 'protobuf') yield* unframed(chunk)
+  else for (const line of new TextDecoder().decode(chunk).split('\n')) if (line !== '') yield line
+}
+
+/** What was put together last: who was woken by the same changes is sent the same bytes. */
+let last = { parts: [] as readonly Uint8Array[], bytes: new Uint8Array(0) }
+const lastBytesMax = 256 * 1024
+
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  if (parts.length === last.parts.length && parts.every((part, i) => part === last.parts[i])) return last.bytes
+  const bytes = joinBytes(parts)
+  if (bytes.length <= lastBytesMax) last = { parts, bytes }
+  return bytes
+}
+
+const encoder = new TextEncoder()
+const lineOf = (type: string, object: string): Uint8Array => encoder.encode(`{"type":"${type}","object":${object}}\n`)
+
+/** What watchers were sent last, by object and form: they all want the same at nearly the same time. */
+const recent = new WeakMap<Kind, Map<Served, Map<string, Uint8Array>>>()
+const recentMax = 64
+
+function eventBytes(event: ServedEvent, kind: Kind, encoding: Encoding, first: boolean): Uint8Array {
+  const { format, transform } = encoding
+  // A Table tells ages, and its columns only once.
+  if (transform?.as === 'Table') return lineOf(event.type, eventObject(event, kind, encoding, first))
+  const known = formsOf(event.served, kind)
+  const form = `${event.type} ${format} ${transform?.version}`
+  let bytes = known.get(form)
+  if (!bytes) {
+    bytes =
+      format === 'protobuf' ? encoding.protobuf.event(event, transform) : lineOf(event.type, eventObject(event, kind, encoding, first))
+    known.set(form, bytes)
+  }
+  return bytes
+}
+
+function formsOf(served: Served, kind: Kind): Map<string, Uint8Array> {
+  let all = recent.get(kind)
+  if (!all) recent.set(kind, (all = new Map()))
+  let forms = all.get(served)
+  if (!forms) {
+    all.set(served, (forms = new Map()))
+    if (all.size > recentMax) for (const oldest of all.keys()) if (all.delete(oldest)) break
+  }
+  return forms
+}
+
+function eventObject({ type, served }: ServedEvent, kind: Kind, encoding: Encoding, first: boolean): string {
+  const { transform } = encoding
+  if (type === 'BOOKMARK' && transform?.as === 'Table') {
+    const options = { version: transform.version, include: encoding.include, now: encoding.now(), headers: first }
+    return tableOf(kind.strategy, { resourceVersion: served.object.metadata.resourceVersion }, [], options)
+  }
+  return objectText(served, kind.strategy, encoding, first)
+}

@@ -1,0 +1,150 @@
+/** Everything that is no resource: the index, health, version, metrics, discovery, OpenAPI and the token issuer's keys. */
+import type { Clock } from '../../base/clock.js'
+import { metricsContentType } from '../../telemetry/metrics.js'
+import type { Answer, ApiCall, Handler } from '../pipeline/request.js'
+import { noSuchMethod } from '../pipeline/router.js'
+import type { Crypto } from '../ports/crypto.js'
+import { checkJsonAccepted } from '../response/negotiation.js'
+import type { Discovery } from './discovery.js'
+import { type HealthCheck, healthAnswer, healthMetrics, isHealthPath } from './health.js'
+import type { OpenApi } from './openapi.js'
+import { versionInfo } from './version.js'
+import { flagz, statusz } from './zpages.js'
+
+export interface PathsOptions {
+  readonly discovery: Discovery
+  readonly openApi: OpenApi
+  readonly checks: readonly HealthCheck[]
+  /** In Prometheus' text format. */
+  readonly metrics: () => Promise<string>
+  readonly crypto: Crypto
+  /** The iss of service-account tokens, and where its keys are found. */
+  readonly issuer: string
+  readonly jwksUri: () => string
+  /** What /configz tells: by component. */
+  readonly configuration: Readonly<Record<string, unknown>>
+  /** What /flagz tells. */
+  readonly flags: () => Readonly<Record<string, string>>
+  readonly clock: Pick<Clock, 'now'>
+  /** /debug/api_priority_and_fairness/NAME; undefined for what there is not. */
+  readonly dump: (name: string) => Answer | undefined
+}
+
+const encoder = new TextEncoder()
+const dumpPrefix = '/debug/api_priority_and_fairness/'
+
+export function createPaths(options: PathsOptions): Handler {
+  const { discovery, openApi, checks, clock } = options
+  const since = clock.now()
+  const at = async (call: ApiCall): Promise<Answer | undefined> => {
+    if (isHealthPath(call.path)) return healthAnswer(call.path, call.query, checks)
+    if (isDiscoveryPath(call.path)) {
+      const path = call.path.replace(/\/$/, '')
+      const answer = discovery.answer(path, call.query, call.headers)
+      // Groups and their list come from the aggregator, which asks for no method.
+      return answer && !/^\/apis(\/[^/]+)?$/.test(path) ? readOnly(call, () => answer) : answer
+    }
+    if (call.path === '/openapi/v2' || call.path === '/openapi/v3' || /^\/openapi\/v3\/./.test(call.path))
+      return openApi.answer(call.path, call.query, call.headers)
+    if (call.path.startsWith(dumpPrefix)) return options.dump(call.path.slice(dumpPrefix.length))
+    switch (call.path) {
+      case '/configz':
+        return json(200, options.configuration)
+      case '/flagz':
+        return flagz(call.headers.accept, options.flags())
+      case '/statusz':
+        return statusz(call.headers.accept, { since, now: clock.now(), paths: indexOf(discovery, checks) })
+      case '/':
+      case '/index.html':
+        return json(200, { paths: indexOf(discovery, checks) })
+      case '/version':
+      case '/version/':
+        return readOnly(call, () => {
+          checkJsonAccepted(call.headers.accept)
+          return json(200, versionInfo)
+        })
+      case '/metrics':
+        return bytes(200, metricsContentType, await options.metrics())
+      case '/metrics/slis':
+        return bytes(200, metricsContentType, await healthMetrics(checks))
+      case '/.well-known/openid-configuration':
+      case '/.well-known/openid-configuration/':
+        return readOnly(call, () => openIdConfiguration(options))
+      case '/openid/v1/jwks':
+      case '/openid/v1/jwks/':
+        return readOnly(call, async () => cached('application/jwk-set+json', JSON.stringify({ keys: await options.crypto.publicKeys() })))
+      default:
+        return undefined
+    }
+  }
+  return async (call) => (await at(call)) ?? pageNotFound
+}
+
+function isDiscoveryPath(path: string): boolean {
+  return /^\/apis?(\/|$)/.test(path)
+}
+
+/** What net/http says of a path that nobody serves. */
+export const pageNotFound: Answer = {
+  type: 'bytes',
+  code: 404,
+  headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
+  body: encoder.encode('404 page not found\n'),
+}
+
+function bytes(code: number, contentType: string, body: string): Extract<Answer, { type: 'bytes' }> {
+  return { type: 'bytes', code, headers: { 'content-type': contentType }, body: encoder.encode(body) }
+}
+
+function json(code: number, value: unknown): Extract<Answer, { type: 'bytes' }> {
+  return bytes(code, 'application/json', JSON.stringify(value, undefined, 2))
+}
+
+function cached(contentType: string, body: string): Answer {
+  return {
+    type: 'bytes',
+    code: 200,
+    headers: { 'content-type': contentType, 'cache-control': 'public, max-age=3600' },
+    body: encoder.encode(body),
+  }
+}
+
+async function openIdConfiguration({ crypto, issuer, jwksUri }: PathsOptions): Promise<Answer> {
+  const algorithms = [...new Set((await crypto.publicKeys()).map(({ alg }) => alg))]
+  return cached(
+    'application/json',
+    JSON.stringify({
+      issuer,
+      jwks_uri: jwksUri(),
+      response_types_supported: ['id_token'],
+      subject_types_supported: ['public'],
+      id_token_signing_alg_values_supported: algorithms,
+    }),
+  )
+}
+
+/** What a router answers for, and with one method only; all else is answered whatever the method. */
+function readOnly(call: ApiCall, answer: () => Answer | Promise<Answer>): Answer | Promise<Answer> {
+  if (call.method !== 'GET') throw noSuchMethod()
+  return answer()
+}
+
+function indexOf(discovery: Discovery, checks: readonly HealthCheck[]): string[] {
+  const health = (['healthz', 'livez', 'readyz'] as const).flatMap((endpoint) => [
+    `/${endpoint}`,
+    ...checks.filter(({ of }) => of.includes(endpoint)).map(({ name }) => `/${endpoint}/${name}`),
+  ])
+  const other = [
+    '/.well-known/openid-configuration',
+    '/configz',
+    '/flagz',
+    '/metrics',
+    '/metrics/slis',
+    '/openapi/v2',
+    '/openapi/v3',
+    '/openid/v1/jwks',
+    '/statusz',
+    '/version',
+  ]
+  return [...discovery.paths(), ...health, ...other].sort()
+}
