@@ -22,10 +22,9 @@ import { readArgumentFile, servingPairIn } from './drivers/argument-files.js'
 import { type DataDir, openDataDir, writeWhole } from './drivers/data-dir.js'
 import { openEtcd } from './drivers/etcd.js'
 import { openExternalEtcd } from './drivers/external-etcd.js'
-import { keptFrontProxy } from './drivers/front-proxy.js'
 import { claimLoopback, type LoopbackShare } from './drivers/loopback.js'
 import { placeNameServer } from './drivers/network.js'
-import { createPki } from './drivers/pki.js'
+import { keptFrontProxy, keptPki } from './drivers/pki-folders.js'
 import { probePort, probePorts } from './drivers/port.js'
 import { exitCode, httpStatus } from './drivers/probes.js'
 import { entryOf } from './entries.js'
@@ -185,9 +184,9 @@ class Run {
     // Unique among the clusters of a machine and the runs of a cluster: it marks the containers' processes.
     const mark = `${name}-${randomSeed().slice(0, 8)}`
     const runtimeSocket = this.#hasContainers() ? runtimeSocketOf(dataDir.path, mark) : ''
-    const etcd = await openEtcd(dataDir, this.#settings, this.#pkiRequest())
+    const etcd = await openEtcd(dataDir, this.#settings, this.#pkiRequest(), this.#warn)
     if (etcd) this.#etcd = etcd.access
-    const frontProxy = await keptFrontProxy(dataDir, name)
+    const frontProxy = await keptFrontProxy(dataDir, name, this.#warn)
     const nameServer = await placeNameServer(this.#settings)
     const externalEtcd = await openExternalEtcd(dataDir, this.#settings)
     const surroundings = {
@@ -270,7 +269,7 @@ class Run {
 
   async #pki(dataDir: DataDir): Promise<ClusterPki> {
     const { components } = this.#settings
-    const pki = await dataDir.pki(() => createPki(this.#pkiRequest()))
+    const pki = await keptPki(dataDir, this.#pkiRequest(), this.#warn)
     if (!components) return pki
     const { withCertificates } = await import('./arguments/certificates.js')
     const { certDir, serving } = components
@@ -395,6 +394,8 @@ class Run {
       [Symbol.asyncDispose]: () => this.stop(),
     }
   }
+
+  readonly #warn = (message: string): void => this.#options.onLog?.({ at: Date.now(), level: 'warn', actor: 'cluster', message })
 
   #backupFailed(message: string): void {
     this.#options.onLog?.({

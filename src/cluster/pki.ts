@@ -1,4 +1,4 @@
-/** The keys and certificates of a cluster; drivers/pki.ts makes them, drivers/data-dir.ts keeps them. */
+/** The keys and certificates of a cluster; drivers/pki.ts makes them, drivers/pki-folders.ts keeps them. */
 
 /** All PEM; private keys in PKCS #8. */
 export interface Pki {

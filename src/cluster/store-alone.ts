@@ -71,7 +71,8 @@ class StoreRun {
     this.#dataDir = dataDir
     const own = /^[0-9.]+$|:/.test(settings.host) ? [settings.host] : []
     const request = { clusterName: settings.name, dnsNames: ['localhost'], ipAddresses: [...new Set(['127.0.0.1', '::1', ...own])] }
-    const opening = await openEtcd(dataDir, settings, request)
+    const warn = (message: string) => onLog?.({ at: Date.now(), level: 'warn', actor: 'cluster', message })
+    const opening = await openEtcd(dataDir, settings, request, warn)
     if (!opening) throw new CodedError('StartFailed', 'Cannot start the store: it has no port')
     const host = createThreadHost({ entryOf, seed, watchdog: { hangMs }, heapMiBDefault: 512, ...(onLog ? { onLog } : {}) })
     this.#host = host

@@ -15,13 +15,10 @@ import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename, rm, unlink, wri
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import type { Pki } from '../pki.js'
 
 export interface DataDir {
   readonly path: string
   readonly ephemeral: boolean
-  /** The keys and certificates kept here; `make` is called when there are none. */
-  pki(make: () => Pki): Promise<Pki>
   /** Whether any replica of the store has ever had its folder here. */
   hasStore(): Promise<boolean>
   /** Small facts that outlive a run, as JSON. */
@@ -56,7 +53,6 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
   return {
     path: dir,
     ephemeral,
-    pki: (make) => loadPki(join(dir, 'pki'), make),
     hasStore: async () => (await readdir(dir)).some((name) => /^store-\d+$/.test(name)),
     async readState() {
       try {
@@ -153,35 +149,6 @@ async function lock(dir: string): Promise<void> {
     await unlink(`${path}.${process.pid}.stale`).catch(() => {})
   }
   throw inUse(Number((await readFile(path, 'utf8')).split(' ')[0]))
-}
-
-const pkiFiles: Readonly<Record<keyof Pki, string>> = {
-  caCertificate: 'ca.crt',
-  caKey: 'ca.key',
-  serverCertificate: 'apiserver.crt',
-  serverKey: 'apiserver.key',
-  adminCertificate: 'admin.crt',
-  adminKey: 'admin.key',
-  serviceAccountKey: 'sa.key',
-}
-
-async function loadPki(dir: string, make: () => Pki): Promise<Pki> {
-  const names = Object.entries(pkiFiles) as [keyof Pki, string][]
-  try {
-    const texts = await Promise.all(names.map(([, file]) => readFile(join(dir, file), 'utf8')))
-    return Object.fromEntries(names.map(([name], i) => [name, texts[i]])) as unknown as Pki
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-  }
-  // Half of it would be worse than none: the folder appears whole, by a rename.
-  const pki = make()
-  const aside = `${dir}.new`
-  await rm(aside, { recursive: true, force: true })
-  await mkdir(aside, { mode: 0o700 })
-  await Promise.all(names.map(([name, file]) => writeFile(join(aside, file), pki[name], { mode: 0o600 })))
-  await rm(dir, { recursive: true, force: true })
-  await rename(aside, dir)
-  return pki
 }
 
 /** Writes a file so that readers see the old or the new whole of it, 0600. */

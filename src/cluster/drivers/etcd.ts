@@ -4,18 +4,9 @@ import type { ClusterSettings } from '../options.js'
 import type { EtcdAccess, EtcdPki, PkiRequest } from '../pki.js'
 import { type Surroundings, urlsOf } from '../topology.js'
 import type { DataDir } from './data-dir.js'
-import { keptCertificates } from './kept-certificates.js'
-import { createEtcdPki } from './pki.js'
+import type { Warn } from './kept-certificates.js'
+import { etcdFiles, keptEtcdPki } from './pki-folders.js'
 import { probePorts } from './port.js'
-
-/** The certificates' files, by what is in them. */
-const files: Readonly<Record<keyof EtcdPki, string>> = {
-  caCertificate: 'ca.crt',
-  serverCertificate: 'server.crt',
-  serverKey: 'server.key',
-  clientCertificate: 'client.crt',
-  clientKey: 'client.key',
-}
 
 export interface EtcdOpening {
   readonly access: EtcdAccess
@@ -23,13 +14,13 @@ export interface EtcdOpening {
 }
 
 /** Undefined unless it was asked for. Throws 'ListenFailed' when a port cannot be had. */
-export async function openEtcd(dataDir: DataDir, settings: ClusterSettings, request: PkiRequest): Promise<EtcdOpening | undefined> {
+export async function openEtcd(dataDir: DataDir, settings: ClusterSettings, request: PkiRequest, warn?: Warn): Promise<EtcdOpening | undefined> {
   const { etcdPort, replicas, host } = settings
   if (etcdPort === undefined) return undefined
   const ports = await probePorts(host, etcdPort, replicas)
   const directory = join(dataDir.path, 'etcd')
-  const pki = await keptCertificates(directory, files, () => createEtcdPki(request))
-  const path = (name: keyof EtcdPki): string => join(directory, files[name])
+  const pki = await keptEtcdPki(dataDir, request, warn)
+  const path = (name: keyof EtcdPki): string => join(directory, etcdFiles[name])
   const access: EtcdAccess = {
     endpoints: urlsOf(host, ports),
     ca: path('caCertificate'),

@@ -1,96 +1,76 @@
-/**
- * Makes a cluster's keys and certificates: a CA of its own, the API server's serving certificate, the administrator's
- * client certificate, and the key that signs service-account tokens. ECDSA P-256 throughout.
- */
-import { generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
-import type { Subject } from '../../base/x509.js'
+/** Creates a cluster's certificate authorities and issues their certificates. All keys are ECDSA P-256. */
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from 'node:crypto'
+import type { Certified } from '../../base/x509.js'
 import type { EtcdPki, FrontProxyPki, Pki, PkiRequest } from '../pki.js'
 import { issueCertificate } from './x509.js'
 
 const yearMs = 365 * 24 * 3_600_000
 
-/** Makes all of them anew. */
-export function createPki({ clusterName, dnsNames, ipAddresses }: PkiRequest): Pki {
-  const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const [caKeys, serverKeys, adminKeys, tokenKeys] = [newKeys(), newKeys(), newKeys(), newKeys()] as const
-  const ca: Subject = { commonName: `troupe-${clusterName}-ca` }
-  const now = Date.now()
-  const issue = (subject: Subject, publicKey: KeyObject, usage: 'ca' | 'server' | 'client', years: number) =>
-    issueCertificate({
-      subject,
-      issuer: ca,
-      publicKey,
-      signingKey: caKeys.privateKey,
-      issuerPublicKey: caKeys.publicKey,
-      serialNumber: randomBytes(16),
-      // A minute back, for clients whose clock is a little behind.
-      notBefore: new Date(now - 60_000),
-      notAfter: new Date(now + years * yearMs),
-      usage,
-      ...(usage === 'server' ? { dnsNames, ipAddresses } : {}),
-    })
-  return {
-    caCertificate: issue(ca, caKeys.publicKey, 'ca', 10),
-    caKey: pkcs8(caKeys.privateKey),
-    serverCertificate: issue({ commonName: 'kube-apiserver' }, serverKeys.publicKey, 'server', 5),
-    serverKey: pkcs8(serverKeys.privateKey),
-    adminCertificate: issue({ commonName: 'kubernetes-admin', organizations: ['system:masters'] }, adminKeys.publicKey, 'client', 5),
-    adminKey: pkcs8(adminKeys.privateKey),
-    serviceAccountKey: pkcs8(tokenKeys.privateKey),
-  }
+/** What a certificate must say. */
+export type Profile = Pick<Certified, 'subject' | 'usage' | 'dnsNames' | 'ipAddresses'>
+
+/** Both in PEM. */
+export interface KeyPair {
+  readonly certificate: string
+  readonly key: string
 }
 
-/** Makes those of etcd's API anew. Its CA's key is not kept: a lost certificate means a new CA. */
-export function createEtcdPki({ clusterName, dnsNames, ipAddresses }: PkiRequest): EtcdPki {
-  const authority = newAuthority(`troupe-${clusterName}-etcd-ca`)
-  const server = authority.issue('troupe-etcd', 'server', { dnsNames, ipAddresses })
-  const client = authority.issue('troupe-etcd-client', 'client')
-  return {
-    caCertificate: authority.certificate,
-    serverCertificate: server.certificate,
-    serverKey: server.key,
-    clientCertificate: client.certificate,
-    clientKey: client.key,
-  }
-}
+export const profiles = {
+  apiServer: ({ dnsNames, ipAddresses }: PkiRequest): Profile => ({ subject: { commonName: 'kube-apiserver' }, usage: 'server', dnsNames, ipAddresses }),
+  admin: { subject: { commonName: 'kubernetes-admin', organizations: ['system:masters'] }, usage: 'client' },
+  etcdServer: ({ dnsNames, ipAddresses }: PkiRequest): Profile => ({ subject: { commonName: 'troupe-etcd' }, usage: 'server', dnsNames, ipAddresses }),
+  etcdClient: { subject: { commonName: 'troupe-etcd-client' }, usage: 'client' },
+  /** Named as kubeadm names it. */
+  frontProxy: { subject: { commonName: 'front-proxy-client' }, usage: 'client' },
+} as const
 
-/** The common name of the API server's certificate towards extension servers, as kubeadm has it. */
-const frontProxyName = 'front-proxy-client'
-
-/** Makes those of the API server towards extension servers anew; the CA's key is not kept. */
-export function createFrontProxyPki({ clusterName }: Pick<PkiRequest, 'clusterName'>): FrontProxyPki {
-  const authority = newAuthority(`troupe-${clusterName}-front-proxy-ca`)
-  return { caCertificate: authority.certificate, ...authority.issue(frontProxyName, 'client') }
-}
-
-const yearsOfOthers = 10
-
-/** A CA for one purpose, whose key is gone with it. */
-function newAuthority(commonName: string) {
-  const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const own = newKeys()
-  const now = Date.now()
-  const certify = (subject: string, publicKey: KeyObject, usage: 'ca' | 'server' | 'client', names: object = {}): string =>
-    issueCertificate({
-      subject: { commonName: subject },
-      issuer: { commonName },
-      publicKey,
-      signingKey: own.privateKey,
-      issuerPublicKey: own.publicKey,
-      serialNumber: randomBytes(16),
-      notBefore: new Date(now - 60_000),
-      notAfter: new Date(now + yearsOfOthers * yearMs),
-      usage,
-      ...names,
-    })
-  return {
-    certificate: certify(commonName, own.publicKey, 'ca'),
-    /** A certificate with a key of its own. */
-    issue(subject: string, usage: 'server' | 'client', names?: Pick<PkiRequest, 'dnsNames' | 'ipAddresses'>) {
-      const { publicKey, privateKey } = newKeys()
-      return { certificate: certify(subject, publicKey, usage, names), key: pkcs8(privateKey) }
-    },
-  }
-}
-
+const newKey = (): KeyObject => generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
 const pkcs8 = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString()
+
+function certify(issuer: string, signingKey: KeyObject, profile: Profile, key = newKey()): KeyPair {
+  const now = Date.now()
+  const certificate = issueCertificate({
+    ...profile,
+    issuer: { commonName: issuer },
+    publicKey: createPublicKey(key),
+    signingKey,
+    issuerPublicKey: createPublicKey(signingKey),
+    serialNumber: randomBytes(16),
+    // A minute back, for clients whose clock is a little behind.
+    notBefore: new Date(now - 60_000),
+    notAfter: new Date(now + (profile.usage === 'ca' ? 10 : 5) * yearMs),
+  })
+  return { certificate, key: pkcs8(key) }
+}
+
+function newAuthority(commonName: string): { ca: Pick<Pki, 'caCertificate' | 'caKey'>; issue: (profile: Profile) => KeyPair } {
+  const signingKey = newKey()
+  const { certificate, key } = certify(commonName, signingKey, { subject: { commonName }, usage: 'ca' }, signingKey)
+  return { ca: { caCertificate: certificate, caKey: key }, issue: (profile) => certify(commonName, signingKey, profile) }
+}
+
+/** A new certificate and key from an existing CA. Undefined for a CA that Troupe did not create and cannot sign for. */
+export function reissue(ca: X509Certificate, caKey: string, profile: Profile): KeyPair | undefined {
+  if (ca.publicKey.asymmetricKeyType !== 'ec') return undefined
+  const pair = certify(String(ca.toLegacyObject().subject.CN), createPrivateKey(caKey), profile)
+  return new X509Certificate(pair.certificate).checkIssued(ca) ? pair : undefined
+}
+
+export function createPki(request: PkiRequest): Pki {
+  const { ca, issue } = newAuthority(`troupe-${request.clusterName}-ca`)
+  const { certificate: serverCertificate, key: serverKey } = issue(profiles.apiServer(request))
+  const { certificate: adminCertificate, key: adminKey } = issue(profiles.admin)
+  return { ...ca, serverCertificate, serverKey, adminCertificate, adminKey, serviceAccountKey: pkcs8(newKey()) }
+}
+
+export function createEtcdPki(request: PkiRequest): EtcdPki & Pick<Pki, 'caKey'> {
+  const { ca, issue } = newAuthority(`troupe-${request.clusterName}-etcd-ca`)
+  const { certificate: serverCertificate, key: serverKey } = issue(profiles.etcdServer(request))
+  const { certificate: clientCertificate, key: clientKey } = issue(profiles.etcdClient)
+  return { ...ca, serverCertificate, serverKey, clientCertificate, clientKey }
+}
+
+export function createFrontProxyPki({ clusterName }: Pick<PkiRequest, 'clusterName'>): FrontProxyPki & Pick<Pki, 'caKey'> {
+  const { ca, issue } = newAuthority(`troupe-${clusterName}-front-proxy-ca`)
+  return { ...ca, ...issue(profiles.frontProxy) }
+}

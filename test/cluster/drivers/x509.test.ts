@@ -40,12 +40,9 @@ t.test('Node takes them, with their keys', async (t) => {
   t.ok(server.checkIssued(new X509Certificate(pki.caCertificate)))
 })
 
-t.test('openssl verifies them by the strict rules', async (t) => {
-  if (spawnSync('openssl', ['version']).status !== 0) {
-    if (process.env['TROUPE_REQUIRE_TOOLS']) t.fail('openssl is missing')
-    t.pass('skipped: openssl is missing')
-    return
-  }
+const skip = spawnSync('openssl', ['version']).status !== 0 && 'openssl is missing: apt-get install openssl'
+
+t.test('openssl verifies them by the strict rules', { skip }, async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'troupe-x509-'))
   t.teardown(() => rmSync(dir, { recursive: true }))
   for (const [name, pem] of [

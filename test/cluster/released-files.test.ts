@@ -1,0 +1,74 @@
+/** A data directory, backup and trace written by the released commit bb0764e still open whole. See fixtures/README.md. */
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { brotliDecompressSync } from 'node:zlib'
+import t from 'tap'
+import { apiOf, startCluster, until } from '../support/cluster.js'
+import { troupe } from '../support/troupe.js'
+
+t.setTimeout(290_000)
+
+const dir = mkdtempSync(join(tmpdir(), 'troupe-released-'))
+t.teardown(() => rmSync(dir, { recursive: true, force: true }))
+const archive = readFileSync(new URL('../../../test/cluster/fixtures/bb0764e.tar.br', import.meta.url))
+execFileSync('tar', ['-xf', '-', '-C', dir], { input: brotliDecompressSync(archive) })
+
+const read = (name) => readFileSync(join(dir, name), 'utf8')
+const linesOf = (text) => text.trim().split('\n').map((line) => JSON.parse(line))
+const objects = JSON.parse(read('objects.json'))
+
+async function stdoutOf(...args) {
+  const { code, stdout, stderr } = await troupe(args, {})
+  if (code !== 0) throw new Error(`troupe ${args.join(' ')}: ${stderr}`)
+  return stdout
+}
+
+async function checkKeys(t, dataDir) {
+  const hash = (value) => createHash('sha256').update(value).digest('hex').slice(-12)
+  const entries = linesOf(await stdoutOf('store', 'dump', dataDir)).map((entry) => ({ ...entry, value: hash(entry.value) }))
+  t.same(entries, JSON.parse(read('keys.json')), 'every key has its value and revisions')
+}
+
+t.test('the data directory, with its serving certificate deleted', async (t) => {
+  const dataDir = join(dir, 'data')
+  await checkKeys(t, dataDir)
+  const roots = () => ['pki/ca.crt', 'pki/ca.key', 'pki/sa.key', 'etcd/ca.crt', 'front-proxy/ca.crt'].map((name) => read(`data/${name}`))
+  const before = roots()
+  rmSync(join(dataDir, 'pki/apiserver.crt'))
+  const logged = []
+  const cluster = await startCluster(t, { dataDir, nodes: 1, runtime: 'sim', etcdPort: 0, onLog: ({ message }) => logged.push(message) })
+  t.same(roots(), before)
+  t.match(logged.join('\n'), /apiserver.crt is missing/)
+
+  const api = apiOf(cluster.kubeconfig)
+  t.teardown(api.close)
+  for (const [path, { metadata, status: _, ...content }] of Object.entries(objects))
+    t.has((await api.request('GET', path)).body, { ...content, metadata: { uid: metadata.uid } }, path)
+
+  const authorization = `Bearer ${atob(objects['/api/v1/namespaces/default/secrets/robot'].data.token)}`
+  const review = await api.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {}, { authorization }, { ca: before[0] })
+  t.equal(review.body.status.userInfo?.username, 'system:serviceaccount:default:robot', 'an old token works, with the old CA')
+
+  const apps = '/apis/apps/v1/namespaces/default'
+  await api.request('PATCH', `${apps}/deployments/web`, { spec: { replicas: 2 } }, { 'content-type': 'application/merge-patch+json' })
+  await until('the old Deployment scales', async () => (await api.request('GET', `${apps}/deployments/web`)).body.status.readyReplicas === 2)
+  t.equal((await api.request('GET', `${apps}/replicasets`)).body.items.length, 1, 'the upgrade starts no rollout')
+})
+
+t.test('the backup', async (t) => {
+  const dataDir = join(dir, 'restored')
+  await stdoutOf('store', 'snapshot', 'restore', join(dir, 'backup.snapshot'), '--data-dir', dataDir)
+  await checkKeys(t, dataDir)
+  const api = apiOf((await startCluster(t, { dataDir, nodes: 0, runtime: 'sim' })).kubeconfig)
+  t.teardown(api.close)
+  for (const [path, { metadata }] of Object.entries(objects)) t.equal((await api.request('GET', path)).body.metadata.uid, metadata.uid, path)
+})
+
+t.test('the trace', async (t) => {
+  const exported = (format) => stdoutOf('trace', 'export', '--input', join(dir, 'trace.ndjson'), '--format', format)
+  t.same(linesOf(await exported('ndjson')).slice(1), linesOf(read('trace.ndjson')).slice(1))
+  t.match(await exported('mermaid'), /preVote term 1/)
+})
