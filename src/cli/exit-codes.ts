@@ -49,7 +49,6 @@ const byErrorCode: Readonly<Record<string, number>> = {
   ImageInUse: exitCodes.unavailable,
   ImageStoreUnusable: exitCodes.unavailable,
   RegistryUnavailable: exitCodes.unavailable,
-  DiskFull: exitCodes.unavailable,
   InvalidImage: exitCodes.badFile,
   ImageTooLarge: exitCodes.badFile,
   UnsupportedPlatform: exitCodes.badFile,

@@ -17,7 +17,11 @@ const archive = readFileSync(new URL('../../../test/cluster/fixtures/bb0764e.tar
 execFileSync('tar', ['-xf', '-', '-C', dir], { input: brotliDecompressSync(archive) })
 
 const read = (name) => readFileSync(join(dir, name), 'utf8')
-const linesOf = (text) => text.trim().split('\n').map((line) => JSON.parse(line))
+const linesOf = (text) =>
+  text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
 const objects = JSON.parse(read('objects.json'))
 
 async function stdoutOf(...args) {
@@ -54,7 +58,10 @@ t.test('the data directory, with its serving certificate deleted', async (t) => 
 
   const apps = '/apis/apps/v1/namespaces/default'
   await api.request('PATCH', `${apps}/deployments/web`, { spec: { replicas: 2 } }, { 'content-type': 'application/merge-patch+json' })
-  await until('the old Deployment scales', async () => (await api.request('GET', `${apps}/deployments/web`)).body.status.readyReplicas === 2)
+  await until(
+    'the old Deployment scales',
+    async () => (await api.request('GET', `${apps}/deployments/web`)).body.status.readyReplicas === 2,
+  )
   t.equal((await api.request('GET', `${apps}/replicasets`)).body.items.length, 1, 'the upgrade starts no rollout')
 })
 
@@ -64,7 +71,8 @@ t.test('the backup', async (t) => {
   await checkKeys(t, dataDir)
   const api = apiOf((await startCluster(t, { dataDir, nodes: 0, runtime: 'sim' })).kubeconfig)
   t.teardown(api.close)
-  for (const [path, { metadata }] of Object.entries(objects)) t.equal((await api.request('GET', path)).body.metadata.uid, metadata.uid, path)
+  for (const [path, { metadata }] of Object.entries(objects))
+    t.equal((await api.request('GET', path)).body.metadata.uid, metadata.uid, path)
 })
 
 t.test('the trace', async (t) => {

@@ -34,7 +34,8 @@ export function defectOf(pair: KeyPair, profile: Profile, authorities: readonly 
   const key = parseKey(pair.key)
   if (!certificate) return { reason: 'is missing or damaged', unusable: true }
   if (!key || !certificate.checkPrivateKey(key)) return { reason: 'has no matching key', unusable: true }
-  if (!authorities.some((ca) => chain.some((link) => link.verify(ca.publicKey)))) return { reason: 'was not signed by ca.crt', unusable: true }
+  if (!authorities.some((ca) => chain.some((link) => link.verify(ca.publicKey))))
+    return { reason: 'was not signed by ca.crt', unusable: true }
   const { validFrom, validTo } = certificate
   const remainingMs = Date.parse(validTo) - Date.now()
   if (Date.parse(validFrom) > Date.now()) return { reason: `is not valid before ${validFrom}`, unusable: true }
@@ -46,7 +47,10 @@ export function defectOf(pair: KeyPair, profile: Profile, authorities: readonly 
 /** A server is identified by its alternative names, and a client by its subject. */
 function missingNames(certificate: X509Certificate, { usage, subject, dnsNames = [], ipAddresses = [] }: Profile): string[] {
   if (usage === 'server')
-    return [...dnsNames.filter((name) => !certificate.checkHost(name, { subject: 'never' })), ...ipAddresses.filter((ip) => !certificate.checkIP(ip))]
+    return [
+      ...dnsNames.filter((name) => !certificate.checkHost(name, { subject: 'never' })),
+      ...ipAddresses.filter((ip) => !certificate.checkIP(ip)),
+    ]
   const present = String(certificate.subject).split('\n')
   return [`CN=${subject.commonName}`, ...(subject.organizations ?? []).map((name) => `O=${name}`)].filter((part) => !present.includes(part))
 }

@@ -14,7 +14,12 @@ export interface EtcdOpening {
 }
 
 /** Undefined unless it was asked for. Throws 'ListenFailed' when a port cannot be had. */
-export async function openEtcd(dataDir: DataDir, settings: ClusterSettings, request: PkiRequest, warn?: Warn): Promise<EtcdOpening | undefined> {
+export async function openEtcd(
+  dataDir: DataDir,
+  settings: ClusterSettings,
+  request: PkiRequest,
+  warn?: Warn,
+): Promise<EtcdOpening | undefined> {
   const { etcdPort, replicas, host } = settings
   if (etcdPort === undefined) return undefined
   const ports = await probePorts(host, etcdPort, replicas)

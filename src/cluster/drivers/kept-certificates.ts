@@ -39,7 +39,8 @@ export async function keptCertificates<Name extends string>(dataDir: DataDir, fo
   const refuse: Refuse = (file, reason) => unusable(`${name}/${file} ${reason}. Restore a good copy, or ${reset}.`, join(directory, file))
   try {
     const present = existsSync(directory) ? await readdir(directory) : []
-    if (present.length === 0 && !(dependent && existsSync(join(dataDir.path, dependent)))) return await createFolder(directory, folder, !dataDir.ephemeral)
+    if (present.length === 0 && !(dependent && existsSync(join(dataDir.path, dependent))))
+      return await createFolder(directory, folder, !dataDir.ephemeral)
     const pems = { ...folder.files }
     for (const [field, file] of fieldsOf(folder)) pems[field] = present.includes(file) ? await readFile(join(directory, file), 'utf8') : ''
     await renewLeaves(directory, folder, pems, refuse, warn)
@@ -80,7 +81,13 @@ function checkRoots<Name extends string>(
 }
 
 /** Updates the files and `pems`. */
-async function renewLeaves<Name extends string>(directory: string, folder: PkiFolder<Name>, pems: Files<Name>, refuse: Refuse, warn?: Warn): Promise<void> {
+async function renewLeaves<Name extends string>(
+  directory: string,
+  folder: PkiFolder<Name>,
+  pems: Files<Name>,
+  refuse: Refuse,
+  warn?: Warn,
+): Promise<void> {
   const { files } = folder
   const { authorities, signer } = checkRoots(folder, pems, refuse)
   for (const { certificate, key, profile } of folder.leaves) {

@@ -9,7 +9,14 @@ const caFiles = { caCertificate: 'ca.crt', caKey: 'ca.key' }
 export function keptPki(dataDir: DataDir, request: PkiRequest, warn?: Warn): Promise<Pki> {
   const folder: PkiFolder<keyof Pki> = {
     name: 'pki',
-    files: { ...caFiles, serverCertificate: 'apiserver.crt', serverKey: 'apiserver.key', adminCertificate: 'admin.crt', adminKey: 'admin.key', serviceAccountKey: 'sa.key' },
+    files: {
+      ...caFiles,
+      serverCertificate: 'apiserver.crt',
+      serverKey: 'apiserver.key',
+      adminCertificate: 'admin.crt',
+      adminKey: 'admin.key',
+      serviceAccountKey: 'sa.key',
+    },
     rootKeys: ['caKey', 'serviceAccountKey'],
     leaves: [
       { certificate: 'serverCertificate', key: 'serverKey', profile: profiles.apiServer(request) },
@@ -32,7 +39,13 @@ export async function keptFrontProxy(dataDir: DataDir, clusterName: string, warn
   return withoutCaKey(await keptCertificates(dataDir, folder, warn))
 }
 
-export const etcdFiles = { ...caFiles, serverCertificate: 'server.crt', serverKey: 'server.key', clientCertificate: 'client.crt', clientKey: 'client.key' }
+export const etcdFiles = {
+  ...caFiles,
+  serverCertificate: 'server.crt',
+  serverKey: 'server.key',
+  clientCertificate: 'client.crt',
+  clientKey: 'client.key',
+}
 
 export async function keptEtcdPki(dataDir: DataDir, request: PkiRequest, warn?: Warn): Promise<EtcdPki> {
   const folder: PkiFolder<keyof EtcdPki> = {

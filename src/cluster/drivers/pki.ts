@@ -16,9 +16,19 @@ export interface KeyPair {
 }
 
 export const profiles = {
-  apiServer: ({ dnsNames, ipAddresses }: PkiRequest): Profile => ({ subject: { commonName: 'kube-apiserver' }, usage: 'server', dnsNames, ipAddresses }),
+  apiServer: ({ dnsNames, ipAddresses }: PkiRequest): Profile => ({
+    subject: { commonName: 'kube-apiserver' },
+    usage: 'server',
+    dnsNames,
+    ipAddresses,
+  }),
   admin: { subject: { commonName: 'kubernetes-admin', organizations: ['system:masters'] }, usage: 'client' },
-  etcdServer: ({ dnsNames, ipAddresses }: PkiRequest): Profile => ({ subject: { commonName: 'troupe-etcd' }, usage: 'server', dnsNames, ipAddresses }),
+  etcdServer: ({ dnsNames, ipAddresses }: PkiRequest): Profile => ({
+    subject: { commonName: 'troupe-etcd' },
+    usage: 'server',
+    dnsNames,
+    ipAddresses,
+  }),
   etcdClient: { subject: { commonName: 'troupe-etcd-client' }, usage: 'client' },
   /** Named as kubeadm names it. */
   frontProxy: { subject: { commonName: 'front-proxy-client' }, usage: 'client' },

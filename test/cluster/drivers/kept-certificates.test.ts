@@ -24,7 +24,9 @@ async function prepare(t) {
     await keptPki(dataDir, { ...request, ...changes }, warn)
     await keptEtcdPki(dataDir, { ...request, ...changes }, warn)
     await keptFrontProxy(dataDir, 'test', warn)
-    return names().filter((name) => read(name) !== before[name]).sort()
+    return names()
+      .filter((name) => read(name) !== before[name])
+      .sort()
   }
   await start()
   writeFileSync(path('kubeconfig'), '')
@@ -41,7 +43,9 @@ t.test('a missing or damaged leaf is reissued, and nothing else changes', async 
         t.same(await start({ clusterName: 'renamed' }), pairsOf(leaf), file)
       }
     const [certificate, ca] = [`${leaf}.crt`, `${dirname(leaf)}/ca.crt`].map((name) => new X509Certificate(read(name)))
-    t.ok(certificate.checkIssued(ca) && certificate.verify(ca.publicKey) && certificate.checkPrivateKey(createPrivateKey(read(`${leaf}.key`))))
+    t.ok(
+      certificate.checkIssued(ca) && certificate.verify(ca.publicKey) && certificate.checkPrivateKey(createPrivateKey(read(`${leaf}.key`))),
+    )
     t.equal(statSync(path(`${leaf}.key`)).mode & 0o777, 0o600)
   }
 })
