@@ -64,7 +64,7 @@ const plantedImports: readonly (readonly [rule: string, folder: string, text: st
   ['layer-base', 'src/base', "import type { Link } from '../kernel/link.js'\nexport type Planted = Link\n"],
   ['layer-raft', 'src/raft', "export { createMetrics } from '../telemetry/metrics.js'\n"],
   ['layer-store', 'src/store', "import type { Pod } from '../api/types/core-v1.js'\nexport type Planted = Pod\n"],
-  ['layer-client', 'src/client', "export const planted = () => import('../apiserver/router.js')\n"],
+  ['layer-client', 'src/client', "export const planted = () => import('../apiserver/pipeline/router.js')\n"],
   ['layer-controllers', 'src/controllers', "export type { StoreProtocol } from '../store/protocol.js'\n"],
   ['layer-apiserver', 'src/apiserver', "export * from '../client/workqueue.js'\n"],
   ['island-controllers', 'src/controllers/replicaset', "export * from '../deployment/controller.js'\n"],

@@ -242,7 +242,7 @@ function checkUid({ kind, namespace, name }: ResourceTarget, object: KubeObject,
 }
 
 function itemOf(
-  resourceCache: ReturnType<World['watch-cache']['resourceCache']>,
+  resourceCache: ReturnType<World['watchCache']['resource']>,
   place: { key: string; namespace: string; name: string },
   { modRevision, value }: KeyValue,
 ): StoredItem {
