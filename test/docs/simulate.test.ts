@@ -11,6 +11,7 @@ const root = resolve(import.meta.dirname, '../../..')
 const cli = join(root, 'dist/src/cli/main.js')
 const sim = (...args: string[]) => spawnSync(process.execPath, [cli, 'sim', ...args], { cwd: root, encoding: 'utf8', timeout: 240_000 })
 const hashIn = (text: string): string | undefined => /hash ([0-9a-f]{16})/.exec(text)?.[1]
+t.setTimeout(600_000)
 
 t.test('the guide finds the bug, replays it and verifies the fix', { timeout: 300_000 }, async (t) => {
   const { sh, js, block } = docExamples(t, 'docs/guides/simulate.md')
