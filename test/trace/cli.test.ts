@@ -72,7 +72,7 @@ t.test('what cannot be done is said before anything starts', async (t) => {
     [['export', '--input', file('new.ndjson')], 8, /version is 2, expected 1/],
     [['export', '--input', file('half.ndjson')], 8, /line 2/],
     [['diff', file('half.ndjson'), 'seed:1'], 8, /line 2/],
-    [['diff', 'a', 'b', '--ignore', 'everything'], 2, /none of/],
+    [['diff', 'a', 'b', '--ignore', 'everything'], 2, /is not one of/],
   ]
   await Promise.all(
     refusals.map(async ([args, code, message]) => {

@@ -125,7 +125,7 @@ t.test('a second run is compared, and a damaged one refused', { skip: noChromium
   writeFileSync(file, formatTrace(failing))
   await page.choose('#other', file)
   await page.evaluate(
-    `new Promise((r) => { const look = () => document.getElementById('banner').textContent.includes('the same') ? r() : setTimeout(look, 10); look() })`,
+    `new Promise((r) => { const look = () => document.getElementById('banner').textContent.includes('identical') ? r() : setTimeout(look, 10); look() })`,
   )
   writeFileSync(file, formatTrace(failing).replace('"troupeTrace":1', '"troupeTrace":9'))
   await page.choose('#other', file)
