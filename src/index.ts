@@ -14,6 +14,7 @@ export type { ChaosRun, ClusterChaos } from './cluster/chaos.js'
 export { type Cluster, type ClusterEvent, createCluster, type Progress } from './cluster/cluster.js'
 export { openImageStore } from './cluster/images.js'
 export type { ClusterErrorCode, ClusterOptions, ExternalEtcd } from './cluster/options.js'
+export type { ClusterRuntime, RuntimeName, RuntimePreference } from './cluster/runtime-preference.js'
 export { createStore, type Store, type StoreOptions } from './cluster/store-alone.js'
 export type { TraceOptions, TraceRecording } from './cluster/trace-feed.js'
 export type {

@@ -29,6 +29,7 @@ const byErrorCode: Readonly<Record<string, number>> = {
   NotRunning: exitCodes.notRunning,
   NoSuchActor: exitCodes.noSuchActor,
   ListenFailed: exitCodes.unavailable,
+  RuntimeUnavailable: exitCodes.unavailable,
   StoreUnreachable: exitCodes.unavailable,
   DataDirInUse: exitCodes.unavailable,
   DataDirUnusable: exitCodes.unavailable,

@@ -6,6 +6,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
+import type { ClusterRuntime } from '../index.js'
 
 export interface Registration {
   readonly name: string
@@ -15,6 +16,8 @@ export interface Registration {
   readonly socket: string
   readonly kubeconfig: string
   readonly dataDir: string
+  /** Absent when an older version started the cluster. */
+  readonly runtime?: ClusterRuntime
   readonly ephemeral: boolean
   /** Milliseconds since the epoch. */
   readonly startedAt: number

@@ -15,7 +15,7 @@ import type { NoProtocol } from '../kernel/protocol.js'
 import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
-import { type RuntimeServer, startRuntimeServer } from '../node/runtime/drivers/process/launch.js'
+import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
 import { type ActorInfo, describeActors } from './actor-info.js'
 import { type ClusterChaos, createClusterChaos, createThreadStage, type ThreadStage } from './chaos.js'
 import { readArgumentFile, servingPairIn } from './drivers/argument-files.js'
@@ -27,6 +27,7 @@ import { placeNameServer } from './drivers/network.js'
 import { keptFrontProxy, keptPki } from './drivers/pki-folders.js'
 import { probePort, probePorts } from './drivers/port.js'
 import { exitCode, httpStatus } from './drivers/probes.js'
+import { chooseRuntime, describeRuntime, type RuntimeChoice, startRuntime } from './drivers/runtime.js'
 import { entryOf } from './entries.js'
 import { createEventStream } from './event-stream.js'
 import { renderKubeconfig } from './kubeconfig.js'
@@ -34,8 +35,9 @@ import { watchForLoss } from './lost-store.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents, withLoopbackShare } from './options.js'
 import type { ClusterPki, EtcdAccess, PkiRequest } from './pki.js'
 import { sparesOf, withPlacement } from './placement.js'
-import { withPodNetwork } from './pod-network.js'
+import { podNetworkConfig, withPodNetwork } from './pod-network.js'
 import { leave, untilReady } from './readiness.js'
+import type { ClusterRuntime } from './runtime-preference.js'
 import { type ScheduledBackups, startBackups } from './scheduled-backups.js'
 import { type ClusterStore, createClusterStore } from './store.js'
 import { storeOf } from './store-identity.js'
@@ -64,6 +66,8 @@ export interface Cluster extends AsyncDisposable {
   /** Where the same lies as a file. */
   readonly kubeconfigPath: string
   readonly dataDir: string
+  /** The container runtime that was chosen, and what it lacks on this machine. */
+  readonly runtime: ClusterRuntime
   /** 'degraded' while an actor has failed too often and is tried again only now and then; everybody else goes on. */
   readonly state: 'running' | 'degraded' | 'stopping' | 'stopped'
   /** Where etcd's API is served, and what opens it; absent unless `etcdPort` was given. */
@@ -96,8 +100,9 @@ const startTimeoutMs = 60_000
  * `onProgress` is told of each step.
  */
 export async function createCluster(options: ClusterOptions = {}, onProgress: (progress: Progress) => void = () => {}): Promise<Cluster> {
-  const settings = await withArguments(resolveOptions(options), options)
-  const run = new Run(settings, options, onProgress)
+  const runtime = await chooseRuntime(options)
+  const settings = await withArguments(resolveOptions({ ...options, runtime: runtime.name }), options)
+  const run = new Run(settings, runtime, options, onProgress)
   const { signal } = options
   try {
     signal?.throwIfAborted()
@@ -134,6 +139,7 @@ class Run {
   #host: ThreadHost | undefined
   #traces: TraceFeed | undefined
   #supervisor: Supervisor | undefined
+  readonly #runtimeChoice: RuntimeChoice
   #runtime: RuntimeServer | undefined
   #stage: ThreadStage | undefined
   #context: Context | undefined
@@ -152,8 +158,9 @@ class Run {
   #starting: Promise<void> | undefined
   #stopped: Promise<void> | undefined
 
-  constructor(settings: ClusterSettings, options: ClusterOptions, progress: (progress: Progress) => void) {
+  constructor(settings: ClusterSettings, runtime: RuntimeChoice, options: ClusterOptions, progress: (progress: Progress) => void) {
     this.#settings = settings
+    this.#runtimeChoice = runtime
     this.#options = options
     this.#progress = progress
     this.#store = createClusterStore(() => this.#context, replicaNames(settings.replicas))
@@ -200,6 +207,7 @@ class Run {
       ...(externalEtcd ? { externalEtcd } : { store: await storeOf(dataDir) }),
       ...(etcd ? { etcd: etcd.listening } : {}),
     }
+    await dataDir.writeState({ ...(await dataDir.readState()), runtime: this.#settings.runtime })
     const { transport, supervisor } = await this.#assemble(surroundings)
     const failed = new AbortController()
     this.#crashed = apiServerCrashes((error) => failed.abort(error))
@@ -215,7 +223,7 @@ class Run {
       )
     const parts = [
       Promise.race([supervisor.start(), aborted(signal)]),
-      this.#startRuntime(dataDir, mark, runtimeSocket),
+      this.#startRuntime(mark, surroundings),
       untilReady(
         {
           transport,
@@ -298,15 +306,11 @@ class Run {
     return runtime !== 'sim' && nodes.length > 0 && components?.hasKubelets !== false
   }
 
-  async #startRuntime(dataDir: DataDir, cluster: string, socket: string): Promise<void> {
+  async #startRuntime(cluster: string, around: Parameters<typeof topology>[1]): Promise<void> {
     if (!this.#hasContainers()) return
-    this.#runtime = await startRuntimeServer({
-      socket,
-      directory: `${dataDir.path}/runtime`,
-      cluster,
-      // Containers see the machine's files, but not the cluster's keys.
-      hidden: [dataDir.path],
-    })
+    const { directory: dataDir, runtimeSocket: socket } = around
+    const network = podNetworkConfig(this.#settings, around)
+    this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, onLog: this.#options.onLog })
   }
 
   /** The host, its guest and the tree of all actors, of which none is started yet. */
@@ -379,6 +383,7 @@ class Run {
       kubeconfig: this.#kubeconfig,
       kubeconfigPath: this.#options.kubeconfig ?? `${dataDir}/kubeconfig`,
       dataDir,
+      runtime: describeRuntime(this.#runtimeChoice, this.#runtime),
       ...(this.#etcd ? { etcd: this.#etcd } : {}),
       get state() {
         return state()

@@ -6,6 +6,7 @@ import type { ComponentArguments } from './arguments/catalogue.js'
 import type { KubeletSettings } from './arguments/kubelet-settings.js'
 import type { SchedulerSettings } from './arguments/scheduler-configuration.js'
 import type { BackupOptions } from './backup-options.js'
+import { parseRuntimes, type RuntimeName, type RuntimePreference } from './runtime-preference.js'
 
 /** Options of createCluster(). All are optional. */
 export interface ClusterOptions extends ComponentArguments {
@@ -13,8 +14,8 @@ export interface ClusterOptions extends ComponentArguments {
   readonly name?: string
   /** Nodes, named node-1, node-2, ... Default 3; at most 250, or 2,000 with the 'sim' runtime. */
   readonly nodes?: number
-  /** What containers are: processes of this machine, simulated, or 'auto': processes. Default 'process'. */
-  readonly runtime?: 'process' | 'sim' | 'auto'
+  /** Container runtime, or a preference list such as 'oci,process'. Default 'process'. A data directory created with 'oci' keeps it. */
+  readonly runtime?: RuntimePreference
   /** Store replicas: 1, 3 or 5. Default 3. */
   readonly replicas?: number
   /** Address the API server listens on. Default 127.0.0.1. */
@@ -93,7 +94,7 @@ export interface ExternalEtcd {
 export interface ClusterSettings {
   readonly name: string
   readonly nodes: readonly NodeSettings[]
-  readonly runtime: 'process' | 'sim'
+  readonly runtime: RuntimeName
   readonly replicas: number
   readonly host: string
   readonly port: number
@@ -201,6 +202,8 @@ export type ClusterErrorCode =
   | 'ListenFailed'
   /** The external etcd is unreachable or rejects the connection. */
   | 'StoreUnreachable'
+  /** This machine cannot run the oci runtime, and there is no other to fall back to. */
+  | 'RuntimeUnavailable'
   /** The cluster did not become ready. */
   | 'StartFailed'
   /** The signal was aborted. */
@@ -216,12 +219,12 @@ function refuse(option: string, value: unknown, must: string): never {
 
 /** Defaults and checks. Throws code 'InvalidOption', details {option}. */
 export function resolveOptions(options: ClusterOptions): ClusterSettings {
-  const { name = 'troupe', nodes = 3, runtime = 'process', replicas = 3, host = '127.0.0.1', port = 0, raftProfile = 'default' } = options
+  const [runtime = 'process'] = parseRuntimes(options.runtime)
+  const { name = 'troupe', nodes = 3, replicas = 3, host = '127.0.0.1', port = 0, raftProfile = 'default' } = options
   if (!/^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name)) refuse('name', name, 'at most 40 lower-case letters, digits and dashes')
   const nodesMax = runtime === 'sim' ? simulatedNodesMax : realNodesMax
   if (!Number.isInteger(nodes) || nodes < 0 || nodes > nodesMax) refuse('nodes', nodes, `an integer from 0 to ${nodesMax}`)
   if (![1, 3, 5].includes(replicas)) refuse('replicas', replicas, '1, 3 or 5')
-  if (!['process', 'sim', 'auto'].includes(runtime)) refuse('runtime', runtime, "'process', 'sim' or 'auto'")
   if (!Number.isInteger(port) || port < 0 || port > 65_535) refuse('port', port, 'an integer from 0 to 65535')
   const { etcdPort, apiServers = 1 } = options
   if (!Number.isInteger(apiServers) || apiServers < 1 || apiServers > apiServersMax)
@@ -242,7 +245,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
   return {
     name,
     nodes: Array.from({ length: nodes }, (_, i) => nodeSettings(i + 1, simulated)),
-    runtime: simulated ? 'sim' : 'process',
+    runtime,
     replicas: externalEtcd ? 1 : replicas,
     host,
     port,

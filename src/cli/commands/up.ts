@@ -1,4 +1,5 @@
 /** `troupe up`: starts a cluster and keeps it up until it is told to stop; or runs one command on a fresh one. */
+
 import { spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
@@ -14,11 +15,12 @@ import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { createProgressView } from '../progress.js'
 import { commandSocket, defaultDataDir, find, type Registration, register, unregister } from '../registry.js'
+import { runtimeBanner } from '../runtime-banner.js'
 
 export interface UpOptions extends ComponentWords {
   readonly name: string
   readonly nodes: number
-  readonly runtime: 'process' | 'sim' | 'auto'
+  readonly runtime: NonNullable<ClusterOptions['runtime']>
   readonly port: number
   readonly sharedThreads?: readonly string[]
   readonly apiservers?: number
@@ -183,6 +185,7 @@ async function foreground(options: UpOptions): Promise<number> {
     socket,
     kubeconfig: cluster.kubeconfigPath,
     dataDir: cluster.dataDir,
+    runtime: cluster.runtime,
     ephemeral: options.ephemeral === true,
     startedAt,
   }
@@ -197,10 +200,11 @@ async function foreground(options: UpOptions): Promise<number> {
 }
 
 function announce(registration: Registration, { json = false }: UpOptions): void {
-  print(registration, json, ({ server, kubeconfig, name }) =>
+  print(registration, json, ({ server, kubeconfig, name, runtime }) =>
     [
       `API server   ${server}`,
       `Kubeconfig   ${kubeconfig}`,
+      ...(runtime ? runtimeBanner(runtime) : []),
       '',
       'Use it from another shell:',
       `  export KUBECONFIG=${kubeconfig}`,
@@ -252,6 +256,7 @@ async function detach(options: UpOptions): Promise<number> {
 /** A fresh ephemeral cluster for the life of one command, which sees it through KUBECONFIG. */
 async function runCommand(options: UpOptions, [program = '', ...args]: readonly string[]): Promise<number> {
   const { cluster, stopped } = await start({ ...options, quiet: options.quiet ?? !process.stderr.isTTY }, true)
+  if (cluster.runtime.skipped && !options.quiet) process.stderr.write(`${runtimeBanner(cluster.runtime).join('\n')}\n`)
   try {
     const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath } })
     const ended = new Promise<number>((resolve, reject) => {

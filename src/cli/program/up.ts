@@ -1,5 +1,5 @@
 /** Options of `troupe up`. */
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
 
 export function addUp(program: Command, run: Run): void {
@@ -8,7 +8,11 @@ export function addUp(program: Command, run: Run): void {
     .description('Start a cluster, or run a command given after -- against a temporary cluster')
     .addOption(clusterName())
     .option('--nodes <n>', 'Number of nodes', integer, 3)
-    .addOption(new Option('--runtime <kind>', 'Container runtime').choices(['process', 'sim', 'auto']).default('process'))
+    .option(
+      '--runtime <list>',
+      'Container runtime: oci, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci',
+      'auto',
+    )
     .option('--port <port>', 'API server port; 0 reuses the previous port or picks a free one', integer, 0)
     .option('--apiservers <n>', 'Number of API servers, on consecutive ports from --port (default: 1)', integer)
     .option('--etcd-port <port>', 'Serve the etcd API, one port per replica starting here; 0 picks free ports', integer)

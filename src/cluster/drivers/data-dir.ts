@@ -15,6 +15,7 @@ import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename, rm, unlink, wri
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { removeTree } from '../../kernel/drivers/user-namespace.js'
 
 export interface DataDir {
   readonly path: string
@@ -64,7 +65,7 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
     },
     writeState: (state) => writeWhole(statePath, `${JSON.stringify(state)}\n`),
     async release() {
-      if (ephemeral) await rm(dir, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 })
+      if (ephemeral) await removeTree(dir)
       else await unlink(join(dir, 'lock')).catch(() => {})
     },
   }

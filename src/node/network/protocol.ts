@@ -33,6 +33,8 @@ export interface PodNetworkConfig {
 /** An address in the pod network, dialled from the namespace of `node`, or else from the router. */
 export interface DialTarget extends Address {
   readonly node?: string
+  /** Connect from inside this sandbox, as port-forward does. */
+  readonly sandbox?: string
 }
 
 /** A port on the host's loopback that leads into the pod network. */

@@ -109,6 +109,7 @@ export class PodNetwork {
   }
 
   dial(target: DialTarget): Promise<Socket> {
+    if (target.sandbox !== undefined) return this.dialInPod(this.#pods.get(target.sandbox)?.pid ?? 0, target.port)
     return this.#socketsFor(target).connect(target)
   }
 

@@ -4,7 +4,7 @@ import type { Random } from '../../../base/random.js'
 import type { Runtime } from '../runtime.js'
 
 export interface RuntimeChoice {
-  readonly runtime: 'process' | 'sim'
+  readonly runtime: 'oci' | 'process' | 'sim'
   readonly node: string
   readonly socket?: string
 }
@@ -18,9 +18,11 @@ export async function openRuntime(
       const { createSimulatedRuntime } = await import('../simulated.js')
       return createSimulatedRuntime({ clock, random: random.fork('runtime'), node })
     }
+    case 'oci':
     case 'process': {
       if (socket === undefined)
-        throw new Error(`Cannot start the kubelet of "${node}": runtime 'process' needs the runtime server's socket`)
+        throw new Error(`Cannot start the kubelet of "${node}": runtime '${runtime}' needs the runtime server's socket`)
+      if (runtime === 'oci') return (await import('./oci/client.js')).connectOciRuntime({ socket, node })
       const { connectRuntime } = await import('./client.js')
       return connectRuntime({ socket, node })
     }

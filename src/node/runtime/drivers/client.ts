@@ -191,6 +191,10 @@ async function dialTcp(host: string, port: number, tls: boolean): Promise<Connec
     socket.once(tls ? 'secureConnect' : 'connect', resolve)
     socket.once('error', (error) => reject(new CodedError('NotFound', `dial tcp4 ${host}:${port}: ${error.message}`)))
   })
+  return connectionOf(socket)
+}
+
+export function connectionOf(socket: Socket): Connection {
   socket.on('error', () => {})
   return {
     input: socket as AsyncIterable<Uint8Array>,

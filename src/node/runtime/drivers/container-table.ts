@@ -175,7 +175,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   }
 
   /** Frees what a removed container held. */
-  protected discard(entry: Entry): Promise<void> {
+  protected discard(entry: ContainerEntry): Promise<void> {
     return rm(entry.directory, { recursive: true, force: true })
   }
 

@@ -31,7 +31,11 @@ function serveConnection(socket: Socket, containers: ContainerTable, calls: Call
   })
 }
 
+/** Calls that are creating something, with their nodes. A restarted kubelet's list waits for them, or it would create duplicates. */
+const creating = new Map<Promise<unknown>, string>()
+
 function serveControl(node: string, socket: Socket, containers: ContainerTable, calls: Calls): (frame: Frame) => void {
+  const earlier = Promise.all([...creating].flatMap(([call, of]) => (of === node ? [call] : [])))
   const onContainer = (of: string, container: Container) => {
     if (of === node) sendFrame(socket, { type: 'event', event: { type: 'container', container } })
   }
@@ -42,12 +46,16 @@ function serveControl(node: string, socket: Socket, containers: ContainerTable, 
     const run = async () => {
       const call = calls[method]
       if (!call) throw new CodedError('NoSuchMethod', `Cannot call "${method}": the runtime server knows no such method`)
+      if (method === 'list') await earlier
       return call(params, node)
     }
-    run().then(
+    const answered = run().then(
       (value) => sendFrame(socket, { type: 'result', id, value: value ?? null }),
       (error: unknown) => sendFrame(socket, { type: 'error', id, error: toWire(error) }),
     )
+    if (!['runSandbox', 'createContainer', 'startContainer'].includes(method)) return
+    creating.set(answered, node)
+    void answered.then(() => creating.delete(answered))
   }
 }
 

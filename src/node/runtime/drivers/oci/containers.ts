@@ -1,0 +1,178 @@
+/** The OCI runtime's pods and containers. */
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { CodedError, messageOf } from '../../../../base/errors.js'
+import type { ImageStore } from '../../../../images/types.js'
+import type { PodNetwork } from '../../../network/drivers/pod-network.js'
+import type { ContainerConfig, ExecOptions, Mount, SandboxConfig } from '../../runtime.js'
+import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess, type SandboxEntry } from '../container-table.js'
+import { killTree } from '../processes.js'
+import { Bundle } from './bundle.js'
+import { containerProcess, signalNumber } from './container-process.js'
+import { type EngineProcess, engineCommand, isRunning, startEngine, stateDirectory } from './engine.js'
+import type { Host } from './host.js'
+import { mountsOf } from './mounts.js'
+import type { EngineName } from './probe.js'
+import { type Pause, startPause } from './sandbox.js'
+import { containerSpec, type OciNamespace, type OciProcess, processOf, withTerminal } from './spec.js'
+import { noSubordinateIds, requireMapped, resolveUser } from './users.js'
+
+interface OciSandbox extends SandboxEntry {
+  readonly engine: EngineName
+  readonly pause: Pause
+  readonly ownedVolumes: Set<string>
+  stopped?: Promise<void>
+}
+
+interface BundledEntry extends ContainerEntry {
+  readonly sandbox: OciSandbox
+  readonly bundle: Bundle
+}
+
+interface OciEntry extends BundledEntry {
+  readonly spec: OciProcess
+  readonly mounting: readonly string[]
+  engine?: EngineProcess
+}
+
+export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
+  readonly #host: Host
+  readonly #images: ImageStore
+  readonly #network: PodNetwork
+
+  constructor(host: Host, images: ImageStore, network: PodNetwork) {
+    super()
+    this.#host = host
+    this.#images = images
+    this.#network = network
+  }
+
+  async runSandbox(config: SandboxConfig): Promise<string> {
+    const { engines, groups } = this.#host
+    const id = randomBytes(32).toString('hex')
+    const engine = engines.find((name) => name === config.runtimeHandler) ?? engines[0]
+    const network = config.hostNetwork ? await this.#network.nodeNamespace(config.node) : undefined
+    const pause = await startPause(this.#host, { id, engine, config, network })
+    const sandbox: OciSandbox = { id, config, createdAt: Date.now(), ready: true, engine, pause, ownedVolumes: new Set() }
+    try {
+      await this.#network.attach(id, config, pause.pid)
+      if (config.resources) sandbox.group = groups?.make(`pod${config.uid}-${id.slice(0, 8)}`, config.resources)
+    } catch (error) {
+      await this.#tearDown(sandbox)
+      throw error
+    }
+    this.sandboxes.set(id, sandbox)
+    void pause.exited.then(() => this.stopSandbox(id)).catch(() => {})
+    return id
+  }
+
+  override async stopSandbox(id: string): Promise<void> {
+    const sandbox = this.sandboxes.get(id)
+    if (!sandbox) return
+    sandbox.stopped ??= super.stopSandbox(id).then(() => this.#tearDown(sandbox))
+    await sandbox.stopped
+  }
+
+  async #tearDown({ id, pause }: OciSandbox): Promise<void> {
+    // If this fails, the pod's interface still goes away with its namespace.
+    await this.#network.detach(id).catch(() => {})
+    await pause.stop()
+  }
+
+  async create(sandboxId: string, config: ContainerConfig): Promise<string> {
+    const base = this.newEntry(sandboxId, config, config.imageId ?? config.image, this.#host.directory)
+    const entry = { ...base, sandbox: this.readySandbox(sandboxId), bundle: new Bundle(this.#host, this.#images, base.id, base.directory) }
+    try {
+      const prepared = await this.#prepare(entry)
+      // The pod may have been stopped meanwhile.
+      this.readySandbox(sandboxId)
+      this.containers.set(entry.id, prepared)
+      return entry.id
+    } catch (error) {
+      await this.discard(entry)
+      throw error instanceof CodedError ? error : new CodedError('CreateContainer', messageOf(error))
+    }
+  }
+
+  /** Writes the container's bundle. */
+  async #prepare(entry: BundledEntry): Promise<OciEntry> {
+    const host = this.#host
+    const { config, sandbox, bundle } = entry
+    const { image, rootfs } = await bundle.useImage(entry.imageId)
+    // With a single gid, root cannot join the other groups that images such as Alpine list it in.
+    const security = host.gidCount > 1 ? config.security : { ...config.security, supplementalGroupsPolicy: 'Strict' as const }
+    const { user, home } = resolveUser(rootfs, image.config.user, security)
+    requireMapped(host, user)
+    const stopSignal = String(signalNumber(config.stopSignal || image.config.stopSignal || 'SIGTERM'))
+    const spec = processOf(host, config, image.config, { user, home, hostname: sandbox.config.hostname })
+    const readOnly = security.readOnlyRootFilesystem
+    const binds: Mount[] = [
+      ...(readOnly ? image.config.volumes.map((path, index) => bundle.writableDirectory(rootfs, path, index)) : []),
+      ...sandbox.pause.mounts.map((mount) => ({ ...mount, readOnly: readOnly && mount.containerPath.startsWith('/etc/') })),
+      { hostPath: createMessageFile(entry), containerPath: config.terminationMessagePath, readOnly: false },
+    ]
+    for (const mount of config.mounts) binds.push(await bundle.prepareVolume(mount, sandbox.ownedVolumes))
+    const mounting = await bundle.prepareRoot(rootfs)
+    const group = (sandbox.group ?? host.groups)?.make(entry.id.slice(0, 24), config)
+    if (group) entry.group = group
+    const whole = containerSpec(config, spec, this.#namespacesOf(entry), mountsOf(host, config, group, binds))
+    writeFileSync(join(bundle.path, 'config.json'), JSON.stringify(whole), { mode: 0o600 })
+    return { ...entry, config: { ...config, stopSignal }, user, spec, mounting }
+  }
+
+  #namespacesOf({ config, sandbox }: BundledEntry): OciNamespace[] {
+    const common: OciNamespace[] = [{ type: 'mount' }, { type: 'cgroup' }, ...sandbox.pause.namespaces]
+    const mode = sandbox.config.namespaces?.pid
+    if (mode === 'node') return common
+    const owner = mode === 'pod' ? sandbox.pause.pid : config.targetContainerId && this.running(config.targetContainerId).engine?.pid
+    return [...common, owner ? { type: 'pid', path: `/proc/${owner}/ns/pid` } : { type: 'pid' }]
+  }
+
+  protected launch(entry: OciEntry): Promise<void> {
+    const { id, config, bundle, group, mounting } = entry
+    const sandbox = this.readySandbox(entry.sandbox.id)
+    const command = [...engineCommand(this.#host, sandbox.engine, 'run', bundle.path), `--bundle=${bundle.path}`, id]
+    const sharesPids = (sandbox.config.namespaces?.pid ?? 'container') !== 'container' || config.targetContainerId !== undefined
+    return this.run(entry, async () => {
+      entry.engine = await startEngine({ command, directory: bundle.path, group, mounting, stdin: config.stdin, tty: config.tty })
+      return containerProcess(entry.engine, sharesPids, group)
+    })
+  }
+
+  async exec({ id, sandbox, spec, group }: OciEntry, { command: args, stdin, tty }: ExecOptions): Promise<ExecProcess> {
+    const directory = mkdtempSync(join(this.#host.runDirectory, 'exec-'))
+    try {
+      const file = join(directory, 'process.json')
+      writeFileSync(file, JSON.stringify(withTerminal({ ...spec, args }, tty)))
+      const command = [...engineCommand(this.#host, sandbox.engine, 'exec', directory), `--process=${file}`, id]
+      const { child, pid, resize } = await startEngine({ command, directory, group, stdin, tty })
+      return { child, resize, kill: () => void (isRunning(child) && killTree(pid)) }
+    } catch (error) {
+      throw new CodedError('StartContainer', `OCI runtime exec failed: ${messageOf(error)}`)
+    } finally {
+      rmSync(directory, { recursive: true, force: true })
+    }
+  }
+
+  resizeTerminal(entry: OciEntry, width: number, height: number): void {
+    entry.engine?.resize(width, height)
+  }
+
+  /** The size of a container's writable layer; 0 for an unknown id. */
+  async writtenBytes(id: string): Promise<number> {
+    return this.containers.get(id)?.bundle.writtenBytes() ?? 0
+  }
+
+  protected override explainFailure(logTail: string): string {
+    const changedIds = /chown|ownership|set(e|re|res)?[ug]id|(set|init) ?groups|failed switching to/i.test(logTail)
+    return this.#host.uidCount === 1 && changedIds ? `The container tried to use another user or group, but ${noSubordinateIds}.` : ''
+  }
+
+  protected override async discard(entry: BundledEntry): Promise<void> {
+    entry.group?.remove()
+    rmSync(join(stateDirectory(this.#host, entry.sandbox.engine), entry.id), { recursive: true, force: true })
+    await entry.bundle.remove()
+    await super.discard(entry)
+  }
+}

@@ -1,0 +1,60 @@
+/** What the OCI runtime reports about itself to kubelets and in the start banner. */
+import { release } from 'node:os'
+import type { RuntimeFeatures, RuntimeInfo } from '../../runtime.js'
+import { describeMachine } from '../machine.js'
+import type { Host } from './host.js'
+import { noSubordinateIds } from './users.js'
+
+function missingLimits({ groups, limitsCpu, rootless }: Host): string | undefined {
+  if (limitsCpu) return undefined
+  if (groups) return 'the cpu cgroup controller is not delegated, so only memory limits are enforced'
+  const cause = rootless ? 'rootless control groups need cgroup v2 and a systemd user session' : 'cannot create control groups'
+  return `${cause}, so CPU is not limited and memory limits are checked once a second`
+}
+
+function featuresOf(host: Host): RuntimeFeatures {
+  return {
+    images: true,
+    users: host.uidCount > 1 || noSubordinateIds,
+    capabilities: true,
+    privileged: true,
+    noNewPrivileges: true,
+    readOnlyRootFilesystem: true,
+    seccomp: true,
+    appArmor: 'the oci runtime does not apply AppArmor profiles',
+    seLinux: 'the oci runtime does not label containers or volumes for SELinux',
+    sysctls: true,
+    userNamespaces: 'the oci runtime does not create a user namespace per pod',
+    sharedProcessNamespace: true,
+    hostPID: true,
+    hostIPC: true,
+    hostname: true,
+    mounts: true,
+    recursiveReadOnlyMounts: release().localeCompare('5.12', 'en', { numeric: true }) >= 0 || 'it needs Linux 5.12 or later',
+    mountPropagation: true,
+    blockDevices: true,
+    resourceLimits: missingLimits(host) ?? true,
+    hugePages: 'the oci runtime does not manage huge pages',
+  }
+}
+
+export function describeRuntime(host: Host): RuntimeInfo {
+  return {
+    name: 'troupe-oci',
+    version: '1.0.0',
+    level: 'oci',
+    reason: `${host.engines[0]}, ${host.rootless ? 'rootless' : 'as root'}`,
+    resizes: host.groups !== undefined,
+    features: featuresOf(host),
+    handlers: host.engines,
+    ...describeMachine(host.directory),
+  }
+}
+
+export function hostWarnings(host: Host): string[] {
+  const limits = missingLimits(host)
+  return [
+    ...(limits ? [`CPU limits: ${limits}`] : []),
+    ...(host.overlayOptions ? [] : ['overlayfs: it does not work in the data directory, so each container copies its image']),
+  ]
+}

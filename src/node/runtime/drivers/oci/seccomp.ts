@@ -1,0 +1,109 @@
+/** Seccomp profiles in the OCI runtime specification's format. */
+import { readFileSync, statSync } from 'node:fs'
+import { constants } from 'node:os'
+import { CodedError, messageOf } from '../../../../base/errors.js'
+import type { ContainerSecurity } from '../../runtime.js'
+
+/** System calls that every container may make. Engines skip the names that their architecture lacks. */
+const ordinary = `accept accept4 access adjtimex alarm arch_prctl bind brk cachestat capget capset chdir chmod chown clock_adjtime
+  clock_getres clock_gettime clock_nanosleep close close_range connect copy_file_range creat dup dup2 dup3
+  epoll_create epoll_create1 epoll_ctl epoll_pwait epoll_pwait2 epoll_wait eventfd eventfd2 execve execveat exit
+  exit_group faccessat faccessat2 fadvise64 fallocate fanotify_mark fchdir fchmod fchmodat fchmodat2 fchown fchownat
+  fcntl fdatasync fgetxattr flistxattr flock fork fremovexattr fsetxattr fstat fstatfs fsync ftruncate futex
+  futex_requeue futex_wait futex_waitv futex_wake futimesat get_robust_list get_thread_area getcpu getcwd getdents
+  getdents64 getegid geteuid getgid getgroups getitimer getpeername getpgid getpgrp getpid getppid getpriority
+  getrandom getresgid getresuid getrlimit getrusage getsid getsockname getsockopt gettid gettimeofday getuid getxattr
+  getxattrat inotify_add_watch inotify_init inotify_init1 inotify_rm_watch io_cancel io_destroy io_getevents
+  io_pgetevents io_setup io_submit ioctl ioprio_get ioprio_set kill landlock_add_rule landlock_create_ruleset
+  landlock_restrict_self lchown lgetxattr link linkat listen listmount listxattr listxattrat llistxattr lremovexattr
+  lseek lsetxattr lstat madvise map_shadow_stack membarrier memfd_create memfd_secret mincore mkdir mkdirat mknod
+  mknodat mlock mlock2 mlockall mmap modify_ldt mprotect mq_getsetattr mq_notify mq_open mq_timedreceive mq_timedsend
+  mq_unlink mremap mseal msgctl msgget msgrcv msgsnd msync munlock munlockall munmap name_to_handle_at nanosleep
+  newfstatat open openat openat2 pause pidfd_open pidfd_send_signal pipe pipe2 pkey_alloc pkey_free pkey_mprotect
+  poll ppoll prctl pread64 preadv preadv2 prlimit64 process_mrelease process_vm_readv process_vm_writev pselect6
+  ptrace pwrite64 pwritev pwritev2 read readahead readlink readlinkat readv recvfrom recvmmsg recvmsg
+  remap_file_pages removexattr removexattrat rename renameat renameat2 restart_syscall rmdir rseq rt_sigaction
+  rt_sigpending rt_sigprocmask rt_sigqueueinfo rt_sigreturn rt_sigsuspend rt_sigtimedwait rt_tgsigqueueinfo
+  sched_get_priority_max sched_get_priority_min sched_getaffinity sched_getattr sched_getparam sched_getscheduler
+  sched_rr_get_interval sched_setaffinity sched_setattr sched_setparam sched_setscheduler sched_yield seccomp select
+  semctl semget semop semtimedop sendfile sendmmsg sendmsg sendto set_robust_list set_thread_area set_tid_address
+  setfsgid setfsuid setgid setgroups setitimer setpgid setpriority setregid setresgid setresuid setreuid setrlimit
+  setsid setsockopt setuid setxattr setxattrat shmat shmctl shmdt shmget shutdown sigaltstack signalfd signalfd4
+  socketpair splice stat statfs statmount statx symlink symlinkat sync sync_file_range syncfs sysinfo tee tgkill time
+  timer_create timer_delete timer_getoverrun timer_gettime timer_settime timerfd_create timerfd_gettime
+  timerfd_settime times tkill truncate umask uname unlink unlinkat uretprobe utime utimensat utimes vfork vmsplice
+  wait4 waitid write writev`
+
+/** Allowed only with the capability. */
+const privileged: Readonly<Record<string, string>> = {
+  CAP_SYS_ADMIN: `bpf fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie mount mount_setattr move_mount open_tree
+  perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount2 unshare`,
+  CAP_BPF: 'bpf',
+  CAP_DAC_READ_SEARCH: 'open_by_handle_at',
+  CAP_PERFMON: 'perf_event_open',
+  CAP_SYSLOG: 'syslog',
+  CAP_SYS_BOOT: 'reboot',
+  CAP_SYS_CHROOT: 'chroot',
+  CAP_SYS_MODULE: 'delete_module finit_module init_module',
+  CAP_SYS_NICE: 'get_mempolicy mbind set_mempolicy set_mempolicy_home_node',
+  CAP_SYS_PACCT: 'acct',
+  CAP_SYS_PTRACE: 'kcmp pidfd_getfd process_madvise',
+  CAP_SYS_RAWIO: 'ioperm iopl',
+  CAP_SYS_TIME: 'clock_settime settimeofday',
+  CAP_SYS_TTY_CONFIG: 'vhangup',
+}
+
+/** Never allowed: they are not namespaced, are obsolete, or expose a large part of the kernel. */
+const forbidden = `add_key io_uring_enter io_uring_register io_uring_setup kexec_file_load kexec_load keyctl migrate_pages move_pages
+  pivot_root request_key swapoff swapon sysfs uselib userfaultfd ustat`
+
+/** CLONE_NEWNS, NEWCGROUP, NEWUTS, NEWIPC, NEWUSER, NEWPID and NEWNET. */
+const namespaceFlags = [17, 25, 26, 27, 28, 29, 30].map((bit) => 2 ** bit)
+/** PER_LINUX and PER_LINUX32, each also with UNAME26, and the query. */
+const personalities = [0, 8, 0x2_0000, 0x2_0008, 0xffff_ffff]
+const vsockFamily = 40
+const maxProfileBytes = 2 ** 20
+
+const words = (...lists: string[]): string[] => [...new Set(lists.join(' ').match(/\w+/g))]
+const allow = (names: string[], ...args: object[]) => ({ names, action: 'SCMP_ACT_ALLOW', args })
+const deny = (names: string[], ...args: object[]) => ({ names, action: 'SCMP_ACT_ERRNO', errnoRet: constants.errno.EPERM, args })
+const masked = (mask: number, result: number) => ({ index: 0, op: 'SCMP_CMP_MASKED_EQ', value: mask, valueTwo: result })
+
+/** An allow list. Unlisted calls fail with ENOSYS, so that a C library falls back from clone3, whose flags a filter cannot see, to clone. */
+function defaultProfile(capabilities: readonly string[]): object {
+  const granted = words(...capabilities.map((name) => privileged[name] ?? ''))
+  const anyNamespace = namespaceFlags.reduce((all, flag) => all | flag)
+  const cloning = capabilities.includes('CAP_SYS_ADMIN')
+    ? [allow(['clone', 'clone3'])]
+    : [allow(['clone'], masked(anyNamespace, 0)), ...namespaceFlags.map((flag) => deny(['clone'], masked(flag, flag)))]
+  return {
+    defaultAction: 'SCMP_ACT_ERRNO',
+    defaultErrnoRet: constants.errno.ENOSYS,
+    syscalls: [
+      allow([...words(ordinary), ...granted]),
+      deny(words(forbidden, ...Object.values(privileged)).filter((name) => !granted.includes(name))),
+      allow(['socket'], { index: 0, op: 'SCMP_CMP_NE', value: vsockFamily }),
+      ...personalities.map((value) => allow(['personality'], { index: 0, op: 'SCMP_CMP_EQ', value })),
+      ...cloning,
+    ],
+  }
+}
+
+function readProfile(path: string): object {
+  try {
+    const stats = statSync(path)
+    if (!stats.isFile() || stats.size > maxProfileBytes) throw new Error('it must be a regular file of at most 1 MiB')
+    const profile = JSON.parse(readFileSync(path, 'utf8')) as { defaultAction?: unknown } | null
+    if (typeof profile?.defaultAction !== 'string') throw new Error('it has no defaultAction')
+    return profile
+  } catch (error) {
+    throw new CodedError('CreateContainer', `cannot load seccomp profile "${path}": ${messageOf(error)}`)
+  }
+}
+
+/** Undefined means unconfined, which privileged containers always are. */
+export function seccompProfile(security: ContainerSecurity, capabilities: readonly string[]): object | undefined {
+  const { seccomp } = security
+  if (security.privileged || !seccomp || seccomp.type === 'Unconfined') return undefined
+  return seccomp.type === 'Localhost' ? readProfile(seccomp.localhostRef) : defaultProfile(capabilities)
+}

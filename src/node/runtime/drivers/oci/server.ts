@@ -1,0 +1,73 @@
+/**
+ * The OCI runtime's server: one process per cluster that owns the containers and the pod network of all nodes. launch.ts starts it in
+ * its namespaces. It exits when its standard input ends, and the kernel then kills everything in its PID namespace.
+ */
+import { rmSync, statSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { CodedError, messageOf } from '../../../../base/errors.js'
+import { openImageStore } from '../../../../images/drivers/store.js'
+import type { ImageStore } from '../../../../images/types.js'
+import { openPodNetwork } from '../../../network/drivers/pod-network.js'
+import type { PodNetworkConfig } from '../../../network/protocol.js'
+import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
+import { serveRuntime } from '../serve.js'
+import { directoryBytes, readVolumeFile } from '../volume-files.js'
+import { OciContainers } from './containers.js'
+import { prepareHost, runTool } from './host.js'
+import { describeRuntime, hostWarnings } from './info.js'
+import type { OciSetup } from './probe.js'
+
+export interface OciServerOptions {
+  readonly socket: string
+  /** For writable layers. It is emptied at the start. */
+  readonly directory: string
+  readonly setup: OciSetup
+  readonly network: PodNetworkConfig
+}
+
+async function main(options: OciServerOptions): Promise<void> {
+  const end = () => {
+    for (const path of [options.socket, options.network.socket]) rmSync(path, { force: true })
+    process.exit(0)
+  }
+  process.stdin.on('end', end).on('error', end).resume()
+  process.umask(0o022)
+  const host = prepareHost(options.directory, options.setup.engine)
+  const images = openImageStore()
+  const network = await openPodNetwork({ runDirectory: host.runDirectory, config: options.network })
+  const containers = new OciContainers(host, images, network)
+  await serveRuntime(options.socket, containers, {
+    info: () => describeRuntime(host),
+    pullImage: (params) => pullImage(images, params['image'] as string, params['options'] as PullOptions | undefined),
+    listImages: async () =>
+      (await images.list()).map((image) => ({ names: [...image.repoDigests, ...image.repoTags], sizeBytes: image.size })),
+    mountMemory: (params) => mountMemory(params['directory'] as string, params['options'] as MemoryOptions),
+    readVolumeFile: ({ volume, path }) => readVolumeFile(volume as string, path as string),
+    diskUsage: async (params) => ({
+      containers: await Promise.all((params['containers'] as string[]).map((id) => containers.writtenBytes(id))),
+      directories: await Promise.all((params['directories'] as string[]).map((path) => directoryBytes(path))),
+    }),
+  })
+  const { level, reason } = describeRuntime(host)
+  process.stdout.write(`${JSON.stringify({ type: 'ready', level, reason, warnings: [...hostWarnings(host), ...network.warnings] })}\n`)
+}
+
+async function pullImage(images: ImageStore, reference: string, options: PullOptions = { policy: 'IfNotPresent' }): Promise<PulledImage> {
+  try {
+    const { id, repoDigests, size, config } = await images.pull(reference, { ...options, unpack: true })
+    const [user = ''] = config.user.split(':')
+    return { id: repoDigests[0] ?? id, sizeBytes: size, user: /^\d*$/.test(user) ? Number(user) : user }
+  } catch (error) {
+    if (error instanceof CodedError && ['InvalidImageName', 'ErrImageNeverPull'].includes(error.code)) throw error
+    throw new CodedError('ImagePull', messageOf(error))
+  }
+}
+
+/** The mount exists only in this namespace. The kernel detaches it when the kubelet removes the directory. fsGroup is applied later. */
+async function mountMemory(directory: string, { sizeBytes }: MemoryOptions): Promise<boolean> {
+  const isMounted = statSync(directory).dev !== statSync(dirname(directory)).dev
+  if (!isMounted) await runTool('mount', '-n', '-t', 'tmpfs', '-o', `mode=0777,size=${sizeBytes || '50%'}`, 'tmpfs', directory)
+  return true
+}
+
+await main(JSON.parse(process.env['TROUPE_OCI_OPTIONS'] ?? '{}') as OciServerOptions)

@@ -1,0 +1,188 @@
+/** Run by runtime.test.ts, once for each engine and kind of user. */
+import { existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import t from 'tap'
+import { removeTree } from '../../../src/kernel/drivers/user-namespace.js'
+import { eventually } from '../../support/oci.js'
+import { familyOf, survivors } from '../../support/troupe.js'
+import { connect, defaultPod, directory, drain, ended, logged, output, pod, probe, run, runtime, server, start, volume } from './runtime-fixture.js'
+
+const identity = process.env.IDENTITY
+const app = { image: 'app', security: { runAsUser: 0 } }
+const pidMode = (pid) => ({ namespaces: { pid, ipc: 'pod', user: 'node' } })
+const status = (field, security) => output(`awk '/^${field}:/ {print $2}' /proc/self/status`, { security })
+t.teardown(async () => {
+  runtime.close()
+  await server.stop()
+})
+
+t.test('exit codes, messages and start errors', async (t) => {
+  const result = await run('echo $$ $(hostname) >/dev/stdout; printf bye >/dev/termination-log; touch /new; exit 3')
+  t.has(result, { code: 3, reason: 'Error', message: 'bye', log: '1 web' })
+  t.has(await run('test ! -e /new'), { code: 0, reason: 'Completed' }, 'writes do not reach the image')
+  await t.rejects(start('', { command: ['absent'] }), { code: 'StartContainer', message: /absent.*not found/ })
+  await t.rejects(start('', { command: [] }), { code: 'CreateContainer', message: 'no command specified' })
+})
+
+t.test("the image's configuration", async (t) => {
+  t.equal(await output('', { ...app, command: [] }), 'entry cmd')
+  t.equal(await output('', { ...app, command: [], args: ["it's $A"] }), "entry it's $A")
+  const id = await start('trap "exit 7" USR1; echo $A $B $PWD; sleep 999 & wait', { ...app, env: [{ name: 'B', value: 'pod' }] })
+  await logged(id, 'image pod /data')
+  await runtime.stopContainer(id, 60_000)
+  t.has(await ended(id), { code: 7 }, 'stop signal')
+})
+
+if (identity === 'single-uid')
+  t.test('the missing subuid range is named', async (t) => {
+    await t.rejects(start('id', { image: 'app' }), { code: 'CreateContainerConfig', message: /uid 1000.*subuid range/ })
+    t.match((await run('chown 999 /tmp')).message, /subuid range/)
+    t.match((await runtime.info()).features.users, /subuid range/)
+    t.match(probe.fix, /sudo usermod --add-subuids 100000-165535/)
+  })
+else
+  t.test('users, groups and fsGroup', async (t) => {
+    const script = 'echo $(id -u) $(id -G) $HOME >/dev/stderr'
+    t.has(await run(script, { image: 'app' }), { log: '1000 1001 50 /home/app', user: { uid: 1000, gid: 1001 } })
+    const strict = { runAsGroup: 7, supplementalGroups: [8], supplementalGroupsPolicy: 'Strict' }
+    t.equal(await output(script, { image: 'app', security: strict }), '1000 7 8 /home/app')
+    const mount = { ...volume(), ownership: { fsGroup: 2000, changePolicy: 'Always', readOnly: false } }
+    writeFileSync(join(mount.hostPath, 'old'), 'readable\n', { mode: 0o600 })
+    const options = { mounts: [mount], security: { runAsUser: 5, supplementalGroups: [2000] } }
+    t.equal(await output('cat /v/old; mkdir /v/d; touch /v/d/f; chmod 700 /v/d; stat -c %u:%g /v/d/f', options), 'readable\n5:2000')
+    t.equal(await output('stat -c %a /v/d', options), '700', 'fsGroup is applied once per pod')
+    await removeTree(mount.hostPath)
+    t.notOk(existsSync(mount.hostPath), "other users' files can be removed")
+  })
+
+t.test('security context', async (t) => {
+  t.equal(await status('CapEff', {}), '00000000a80425fb')
+  t.equal(await status('CapEff', { dropCapabilities: ['ALL'], addCapabilities: ['NET_ADMIN'] }), '0000000000001000')
+  await t.rejects(status('CapEff', { addCapabilities: ['FLY'] }), /"FLY": Linux has no such capability/)
+  t.equal(await status('NoNewPrivs', { noNewPrivileges: true }), '1')
+  const mounting = 'mount -t tmpfs tmpfs /tmp 2>/dev/null && echo mounted; grep -c " /proc/sys " /proc/mounts'
+  t.equal(await output(mounting), '1')
+  t.equal(await output(mounting, { security: { privileged: true } }), 'mounted\n0')
+  const readOnly = { image: 'app', security: { runAsUser: 0, readOnlyRootFilesystem: true } }
+  t.equal(await output('touch /x /data/x /dev/shm/x 2>&1; cat /data/seed', readOnly), 'touch: /x: Read-only file system\nseed')
+  const devices = 'for d in /tmp /dev /dev/shm /v; do (mknod $d/n c 1 3 && cat $d/n && echo $d) 2>/dev/null; done; echo done'
+  t.equal(await output(devices, { mounts: [volume()] }), 'done', 'a new device node cannot be opened')
+})
+
+t.test('seccomp', async (t) => {
+  const script = 'unshare -U true 2>&1 && echo allowed'
+  t.equal(await output(script), 'allowed')
+  t.match(await output(script, { security: { seccomp: { type: 'RuntimeDefault' } } }), /^unshare.*Operation not permitted$/)
+  const localhostRef = join(directory, 'profile.json')
+  const security = { seccomp: { type: 'Localhost', localhostRef } }
+  await t.rejects(start('true', { security }), /cannot load seccomp profile.*ENOENT/)
+  const syscalls = [{ names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO' }]
+  writeFileSync(localhostRef, JSON.stringify({ defaultAction: 'SCMP_ACT_ALLOW', syscalls }))
+  t.match(await output('mkdir /x', { security }), /Operation not permitted/)
+})
+
+t.test('namespaces and sysctls', async (t) => {
+  const sandbox = await pod({ ...pidMode('pod'), sysctls: { 'kernel.shm_rmid_forced': '1', 'net.ipv4.tcp_keepalive_time': '77' } })
+  t.equal(await output('cd /proc; cat 1/comm sys/kernel/shm_rmid_forced sys/net/ipv4/tcp_keepalive_time', { sandbox }), 'pause\n1\n77')
+  const script = 'for name in net ipc uts pid; do readlink /proc/self/ns/$name; done'
+  const shared = await output(script, { sandbox })
+  t.equal(await output(script, { sandbox }), shared)
+  t.same((await output(script)).split('\n').filter((line) => shared.includes(line)), [])
+  const leaver = await start('setsid sleep 999 & echo up; wait', { sandbox })
+  await logged(leaver, 'up')
+  await runtime.stopContainer(leaver, 0)
+  await eventually('its leftover is killed and reaped', async () => (await run('pidof sleep', { sandbox })).code === 1)
+  t.match(await output('cat /proc/1/cmdline', { targetContainerId: await start('sleep 998') }), /998/)
+  const node = await pod({ hostNetwork: true, namespaces: { pid: 'node', ipc: 'node', user: 'node' } })
+  t.match(await output('ip -4 addr; ps', { sandbox: node }), /172\.30\.0\.2.*\/pause/s)
+  await t.rejects(pod({ sysctls: { 'net.absent': '1' } }), /net.absent/)
+  await runtime.removeSandbox(sandbox)
+})
+
+t.test('volumes', async (t) => {
+  const disk = volume()
+  writeFileSync(join(disk.hostPath, 'file'), 'content\n')
+  symlinkSync(directory, join(disk.hostPath, 'out'))
+  const mounts = [{ ...disk, subPath: 'file', containerPath: '/v/f', readOnly: true }, { ...disk, subPath: 'a/b' }]
+  t.equal(await output('cat /v/f; stat -c %a /v; touch /v/kept /v/f 2>&1', { mounts }), 'content\n777\ntouch: /v/f: Read-only file system')
+  t.ok(existsSync(join(disk.hostPath, 'a/b/kept')), 'removing the container keeps the data')
+  await t.rejects(start('true', { mounts: [{ ...disk, subPath: 'out/made' }] }), /not within volume path/)
+  t.notOk(existsSync(join(directory, 'made')))
+  const memory = volume()
+  await runtime.mountMemory(memory.hostPath, { sizeBytes: 65_536 })
+  t.match(await output('head -c 99999 /dev/zero >/v/f', { mounts: [memory] }), /No space|I\/O error/)
+  t.equal(await output('wc -c </v/f', { mounts: [memory] }), '65536')
+  t.same(readdirSync(memory.hostPath), [])
+  const image = { image: 'app', hostPath: '', containerPath: '/i', subPath: 'data', readOnly: true }
+  t.equal(await output('cat /i/seed; touch /i/x 2>&1', { mounts: [image] }), 'seed\ntouch: /i/x: Read-only file system')
+})
+
+t.test('mount propagation', async (t) => {
+  const shared = volume()
+  const reader = await start('until cat /v/m/f 2>/dev/null; do sleep 0.1; done', { mounts: [{ ...shared, propagation: 'HostToContainer' }] })
+  const writer = { mounts: [{ ...shared, propagation: 'Bidirectional' }], security: { privileged: true } }
+  t.equal(await output('mkdir /v/m; mount -t tmpfs tmpfs /v/m; echo seen >/v/m/f', writer), '')
+  t.equal((await ended(reader)).log, 'seen')
+  t.match(await output('touch /v/m/g', { mounts: [{ ...shared, readOnly: true, recursiveReadOnly: true }] }), /Read-only/)
+  t.notMatch(readFileSync('/proc/self/mounts', 'utf8'), /volume-|\/runtime\//, 'the host sees no mount')
+})
+
+t.test('exec, attach, terminals and port-forward', async (t) => {
+  const id = await start('nc -ll -p 80 -e wc -c & read line; echo got $line', { stdin: true })
+  const piped = await runtime.exec(id, { command: ['sh', '-c', 'cat /dev/stdin; echo e >&2; exit 4'], stdin: true, tty: false })
+  void piped.write(Buffer.alloc(3_000_000, 'x')).then(() => piped.end())
+  const { stdout, ...rest } = await drain(piped)
+  t.has({ ...rest, bytes: stdout.length }, { code: 4, stderr: 'e\n', bytes: 3_000_000 })
+  t.has(await runtime.execSync(id, ['sleep', '999'], 100), { timedOut: true })
+  await t.rejects(runtime.execSync(id, ['absent'], 0), /absent.*not found/)
+  const connection = await eventually('it listens', () => runtime.dial(defaultPod, 80))
+  await connection.write(Buffer.from('four'))
+  connection.end()
+  t.equal(await text(connection.input), '4\n')
+  const script = 'read line; stty size; echo $TERM; exit 5'
+  const terminal = { stdin: true, tty: true }
+  for (const session of [await runtime.exec(id, { command: ['sh', '-c', script], ...terminal }), await runtime.attach(await start(script, terminal), terminal)]) {
+    session.resize(100, 40)
+    await session.write(Buffer.from('hi\r'))
+    t.has(await drain(session), { code: 5, stdout: 'hi\r\n40 100\r\nxterm\r\n' })
+  }
+  const attached = await runtime.attach(id, { stdin: true, tty: false })
+  await attached.write(Buffer.from('this\n'))
+  t.has(await drain(attached), { code: 0, stdout: 'got this\n' })
+})
+
+t.test('resources', async (t) => {
+  const hog = 'exec dd if=/dev/zero of=/dev/null bs=80M'
+  const memoryLimitBytes = 40 * 2 ** 20
+  t.has(await run(hog, { memoryLimitBytes }), { code: 137, reason: 'OOMKilled' })
+  const id = await start('sleep 999', { memoryLimitBytes, cpuLimitMillis: 900 })
+  t.ok((await runtime.stats()).find((each) => each.id === id).memoryBytes > 0)
+  const { resizes, features } = await runtime.info()
+  if (!resizes) return void t.match(features.resourceLimits, /CPU is not limited/)
+  await runtime.updateContainer(id, { memoryLimitBytes: 2 ** 26, cpuLimitMillis: 700 })
+  const files = ['memory.max', 'cpu.max', 'memory/memory.limit_in_bytes', 'cpu/cpu.cfs_quota_us'].map((name) => `/sys/fs/cgroup/${name}`)
+  t.match(String((await runtime.execSync(id, ['cat', ...files], 0)).stdout), /^67108864\n70000\b/)
+  t.has(await run(hog, { sandbox: await pod({ resources: { memoryLimitBytes } }) }), { reason: 'OOMKilled' }, 'pod-level limit')
+})
+
+t.test('a restarted kubelet sees the pod that its predecessor was creating', async (t) => {
+  const [first, second] = [connect(), connect()]
+  pod({ name: 'in-flight' }, first).catch(() => {})
+  await first.info()
+  first.close()
+  t.ok((await second.list()).sandboxes.some(({ config }) => config.name === 'in-flight'))
+  second.close()
+})
+
+t.test('containers die with their pause container, and all die with the server', async (t) => {
+  const id = await start('sleep 999')
+  for (const { pid, command } of familyOf(server.pid())) if (command === '/pause') process.kill(pid, 'SIGKILL')
+  t.has(await ended(id), { code: 137 })
+  await start('sleep 999', { sandbox: await pod() })
+  const family = familyOf(server.pid())
+  process.kill(server.pid(), 'SIGKILL')
+  await eventually('no process is left', () => survivors(family).length === 0)
+  t.same(await eventually('the server is back', () => runtime.list()), { sandboxes: [], containers: [] })
+  t.equal(await output('echo again', { sandbox: await pod() }), 'again')
+})
