@@ -12,15 +12,15 @@ interface Pipe {
   readonly write: number
 }
 
-/** Prints the pid of a process whose standard input is a new pipe, holds it until a line arrives, and repeats. */
-const script = 'exec 3<&0; while : | { read -r pid rest </proc/self/stat; echo "$pid"; read -r next <&3; }; do :; done'
+/** Prints the pid of a process whose descriptor 4 is a new pipe, holds it until a line arrives, and repeats. */
+const script = 'exec 3<&0; while : | { exec 4<&0; read -r pid rest </proc/self/stat; echo "$pid"; read -r next <&3; }; do :; done'
 
 async function* generatePipes(): AsyncGenerator<Pipe> {
   const shell = spawn('/bin/sh', ['-c', script], { stdio: ['pipe', 'pipe', 'ignore'] }).on('error', () => {})
   shell.stdin.on('error', () => {})
   try {
     for await (const pid of createInterface(shell.stdout)) {
-      const path = `/proc/${pid}/fd/0`
+      const path = `/proc/${pid}/fd/4`
       const pipe = { read: openSync(path, constants.O_RDONLY), write: openSync(path, constants.O_WRONLY) }
       // The container may switch to any user before it opens /dev/stdout.
       fchmodSync(pipe.read, 0o666)

@@ -25,7 +25,7 @@ export const stateDirectory = (host: Host, engine: EngineName): string => join(h
 /** The engine's command line up to the arguments of `verb`. Its log and pid file go to `directory`. */
 export function engineCommand(host: Host, engine: EngineName, verb: 'run' | 'exec', directory: string): string[] {
   const withoutCgroups = engine === 'crun' ? '--cgroup-manager=disabled' : '--rootless=true'
-  const logging = [`--log=${join(directory, 'log')}`, '--log-format=json']
+  const logging = [`--log=${engine === 'crun' ? 'file:' : ''}${join(directory, 'log')}`, '--log-format=json']
   return [engine, `--root=${stateDirectory(host, engine)}`, withoutCgroups, ...logging, verb, `--pid-file=${join(directory, 'pid')}`]
 }
 
