@@ -4,9 +4,24 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { removeTree } from '../../../src/kernel/drivers/user-namespace.js'
-import { eventually } from '../../support/oci.js'
+import { until } from '../../support/cluster.js'
 import { familyOf, survivors } from '../../support/troupe.js'
-import { connect, defaultPod, directory, drain, ended, logged, output, pod, probe, run, runtime, server, start, volume } from './runtime-fixture.js'
+import {
+  connect,
+  defaultPod,
+  directory,
+  drain,
+  ended,
+  logged,
+  output,
+  pod,
+  probe,
+  run,
+  runtime,
+  server,
+  start,
+  volume,
+} from './runtime-fixture.js'
 
 const identity = process.env.IDENTITY
 const app = { image: 'app', security: { runAsUser: 0 } }
@@ -88,11 +103,14 @@ t.test('namespaces and sysctls', async (t) => {
   const script = 'for name in net ipc uts pid; do readlink /proc/self/ns/$name; done'
   const shared = await output(script, { sandbox })
   t.equal(await output(script, { sandbox }), shared)
-  t.same((await output(script)).split('\n').filter((line) => shared.includes(line)), [])
+  t.same(
+    (await output(script)).split('\n').filter((line) => shared.includes(line)),
+    [],
+  )
   const leaver = await start('setsid sleep 999 & echo up; wait', { sandbox })
   await logged(leaver, 'up')
   await runtime.stopContainer(leaver, 0)
-  await eventually('its leftover is killed and reaped', async () => (await run('pidof sleep', { sandbox })).code === 1)
+  await until('its leftover is killed and reaped', async () => (await run('pidof sleep', { sandbox })).code === 1)
   t.match(await output('cat /proc/1/cmdline', { targetContainerId: await start('sleep 998') }), /998/)
   const node = await pod({ hostNetwork: true, namespaces: { pid: 'node', ipc: 'node', user: 'node' } })
   t.match(await output('ip -4 addr; ps', { sandbox: node }), /172\.30\.0\.2.*\/pause/s)
@@ -104,7 +122,10 @@ t.test('volumes', async (t) => {
   const disk = volume()
   writeFileSync(join(disk.hostPath, 'file'), 'content\n')
   symlinkSync(directory, join(disk.hostPath, 'out'))
-  const mounts = [{ ...disk, subPath: 'file', containerPath: '/v/f', readOnly: true }, { ...disk, subPath: 'a/b' }]
+  const mounts = [
+    { ...disk, subPath: 'file', containerPath: '/v/f', readOnly: true },
+    { ...disk, subPath: 'a/b' },
+  ]
   t.equal(await output('cat /v/f; stat -c %a /v; touch /v/kept /v/f 2>&1', { mounts }), 'content\n777\ntouch: /v/f: Read-only file system')
   t.ok(existsSync(join(disk.hostPath, 'a/b/kept')), 'removing the container keeps the data')
   await t.rejects(start('true', { mounts: [{ ...disk, subPath: 'out/made' }] }), /not within volume path/)
@@ -120,7 +141,9 @@ t.test('volumes', async (t) => {
 
 t.test('mount propagation', async (t) => {
   const shared = volume()
-  const reader = await start('until cat /v/m/f 2>/dev/null; do sleep 0.1; done', { mounts: [{ ...shared, propagation: 'HostToContainer' }] })
+  const reader = await start('until cat /v/m/f 2>/dev/null; do sleep 0.1; done', {
+    mounts: [{ ...shared, propagation: 'HostToContainer' }],
+  })
   const writer = { mounts: [{ ...shared, propagation: 'Bidirectional' }], security: { privileged: true } }
   t.equal(await output('mkdir /v/m; mount -t tmpfs tmpfs /v/m; echo seen >/v/m/f', writer), '')
   t.equal((await ended(reader)).log, 'seen')
@@ -136,13 +159,16 @@ t.test('exec, attach, terminals and port-forward', async (t) => {
   t.has({ ...rest, bytes: stdout.length }, { code: 4, stderr: 'e\n', bytes: 3_000_000 })
   t.has(await runtime.execSync(id, ['sleep', '999'], 100), { timedOut: true })
   await t.rejects(runtime.execSync(id, ['absent'], 0), /absent.*not found/)
-  const connection = await eventually('it listens', () => runtime.dial(defaultPod, 80))
+  const connection = await until('it listens', () => runtime.dial(defaultPod, 80))
   await connection.write(Buffer.from('four'))
   connection.end()
   t.equal(await text(connection.input), '4\n')
   const script = 'read line; stty size; echo $TERM; exit 5'
   const terminal = { stdin: true, tty: true }
-  for (const session of [await runtime.exec(id, { command: ['sh', '-c', script], ...terminal }), await runtime.attach(await start(script, terminal), terminal)]) {
+  for (const session of [
+    await runtime.exec(id, { command: ['sh', '-c', script], ...terminal }),
+    await runtime.attach(await start(script, terminal), terminal),
+  ]) {
     session.resize(100, 40)
     await session.write(Buffer.from('hi\r'))
     t.has(await drain(session), { code: 5, stdout: 'hi\r\n40 100\r\nxterm\r\n' })
@@ -182,7 +208,7 @@ t.test('containers die with their pause container, and all die with the server',
   await start('sleep 999', { sandbox: await pod() })
   const family = familyOf(server.pid())
   process.kill(server.pid(), 'SIGKILL')
-  await eventually('no process is left', () => survivors(family).length === 0)
-  t.same(await eventually('the server is back', () => runtime.list()), { sandboxes: [], containers: [] })
+  await until('no process is left', () => survivors(family).length === 0)
+  t.same(await until('the server is back', () => runtime.list()), { sandboxes: [], containers: [] })
   t.equal(await output('echo again', { sandbox: await pod() }), 'again')
 })

@@ -10,9 +10,9 @@ import { openImageStore } from '../../../src/images/drivers/store.js'
 import { connectOciRuntime } from '../../../src/node/runtime/drivers/oci/client.js'
 import { startOciServer } from '../../../src/node/runtime/drivers/oci/launch.js'
 import { probeOci } from '../../../src/node/runtime/drivers/oci/probe.js'
+import { until } from '../../support/cluster.js'
 import { buildImage, ociArchiveOf } from '../../support/image-builder.js'
 import { baseLayer } from '../../support/image-recipes.js'
-import { eventually } from '../../support/oci.js'
 
 const appFiles = [
   { name: 'accounts', content: 'root:x:0:0::/root:\napp:x:1000:1001::/home/app:\n' },
@@ -20,7 +20,15 @@ const appFiles = [
   { name: 'etc/group', content: 'app:x:1001:\nstaff:x:50:other,app\n' },
   { name: 'data/seed', content: 'seed\n' },
 ]
-const appConfig = { Entrypoint: ['echo', 'entry'], Cmd: ['cmd'], Env: ['A=image', 'B=image'], User: 'app', WorkingDir: '/data', StopSignal: 'SIGUSR1', Volumes: { '/data': {} } }
+const appConfig = {
+  Entrypoint: ['echo', 'entry'],
+  Cmd: ['cmd'],
+  Env: ['A=image', 'B=image'],
+  User: 'app',
+  WorkingDir: '/data',
+  StopSignal: 'SIGUSR1',
+  Volumes: { '/data': {} },
+}
 const store = openImageStore()
 await store.import(Readable.from([await ociArchiveOf(await buildImage([baseLayer()]), ['busybox:latest'])]))
 await store.import(Readable.from([await ociArchiveOf(await buildImage([baseLayer(), appFiles], { config: appConfig }), ['app:latest'])]))
@@ -29,7 +37,10 @@ await store.close()
 // The name has the characters that shells and mount options give a meaning to.
 export const directory = mkdtempSync(join(homedir(), "it's a,b:$c-"))
 const socket = join(homedir(), 'runtime.sock')
-const network = { ...podNetworkConfig(withPodNetwork(resolveOptions({ nodes: 1 })), { port: 6443, runtimeSocket: socket }), hasProxies: false }
+const network = {
+  ...podNetworkConfig(withPodNetwork(resolveOptions({ nodes: 1 })), { port: 6443, runtimeSocket: socket }),
+  hasProxies: false,
+}
 const node = network.nodes[0].name
 export const probe = await probeOci()
 if (!probe.setup) throw new Error(probe.problems.join('; '))
@@ -40,7 +51,18 @@ export const runtime = connect()
 let pods = 1
 export function pod(more = {}, client = runtime) {
   const ip = `10.244.1.${++pods}`
-  return client.runSandbox({ node, namespace: 'default', name: 'p', uid: randomUUID(), attempt: 0, hostname: 'web', ip, hostNetwork: false, labels: {}, ...more })
+  return client.runSandbox({
+    node,
+    namespace: 'default',
+    name: 'p',
+    uid: randomUUID(),
+    attempt: 0,
+    hostname: 'web',
+    ip,
+    hostNetwork: false,
+    labels: {},
+    ...more,
+  })
 }
 export const defaultPod = await pod()
 
@@ -58,17 +80,23 @@ export async function start(script, { sandbox = defaultPod, security = {}, ...mo
 
 export async function inspect(id) {
   const { state, logPath, user } = (await runtime.list()).containers.find((container) => container.id === id)
-  return { ...state, user, log: readFileSync(logPath, 'utf8').replace(/^\S+ \S+ \S /gm, '').trim() }
+  return {
+    ...state,
+    user,
+    log: readFileSync(logPath, 'utf8')
+      .replace(/^\S+ \S+ \S /gm, '')
+      .trim(),
+  }
 }
 
 export async function ended(id) {
-  await eventually('the container exits', async () => (await inspect(id)).type === 'exited')
+  await until('the container exits', async () => (await inspect(id)).type === 'exited')
   const result = await inspect(id)
   await runtime.removeContainer(id)
   return result
 }
 
-export const logged = (id, text) => eventually(`"${text}" is logged`, async () => (await inspect(id)).log.includes(text))
+export const logged = (id, text) => until(`"${text}" is logged`, async () => (await inspect(id)).log.includes(text))
 export const run = async (script, options?) => ended(await start(script, options))
 export const output = async (script, options?) => (await run(script, options)).log
 

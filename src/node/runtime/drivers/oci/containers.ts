@@ -12,7 +12,7 @@ import { Bundle } from './bundle.js'
 import { containerProcess, signalNumber } from './container-process.js'
 import { type EngineProcess, engineCommand, isRunning, startEngine, stateDirectory } from './engine.js'
 import type { Host } from './host.js'
-import { mountsOf } from './mounts.js'
+import { mountHooks, mountsOf } from './mounts.js'
 import type { EngineName } from './probe.js'
 import { type Pause, startPause } from './sandbox.js'
 import { containerSpec, type OciNamespace, type OciProcess, processOf, withTerminal } from './spec.js'
@@ -117,7 +117,8 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const group = (sandbox.group ?? host.groups)?.make(entry.id.slice(0, 24), config)
     if (group) entry.group = group
     const whole = containerSpec(config, spec, this.#namespacesOf(entry), mountsOf(host, config, group, binds))
-    writeFileSync(join(bundle.path, 'config.json'), JSON.stringify(whole), { mode: 0o600 })
+    const hooks = mountHooks(host, config, join(bundle.path, 'rootfs'))
+    writeFileSync(join(bundle.path, 'config.json'), JSON.stringify({ ...whole, hooks }), { mode: 0o600 })
     return { ...entry, config: { ...config, stopSignal }, user, spec, mounting }
   }
 

@@ -4,6 +4,7 @@
  */
 import { existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { findTool } from '../../../../kernel/drivers/host-tools.js'
 import type { ContainerConfig, Mount } from '../../runtime.js'
 import type { ContainerGroup } from '../cgroups.js'
 import type { Host } from './host.js'
@@ -80,6 +81,12 @@ function cgroupMounts(group: ContainerGroup | undefined, access: string): OciMou
   return needsParent ? [fileSystem('tmpfs', '/sys/fs/cgroup', ...inert, 'mode=755', 'size=4k'), ...binds] : binds
 }
 
+/** crun clears the mount flags of the root file system, so a hook sets nodev again. In a user namespace, devices cannot be created at all. */
+export function mountHooks(host: Host, { security }: ContainerConfig, rootfs: string): object {
+  if (host.rootless || security.privileged || security.readOnlyRootFilesystem) return {}
+  return { createContainer: [{ path: findTool('mount'), args: ['mount', '-n', '-o', 'remount,bind,nodev', 'none', rootfs] }] }
+}
+
 /** All mounts, parents first. Of several `binds` at one path, the last one counts. */
 export function mountsOf(host: Host, config: ContainerConfig, group: ContainerGroup | undefined, binds: readonly Mount[]): OciMount[] {
   const { privileged } = config.security
@@ -99,7 +106,10 @@ export function mountsOf(host: Host, config: ContainerConfig, group: ContainerGr
       ...(host.gidCount > 5 ? ['gid=5'] : []),
     ),
     fileSystem('mqueue', '/dev/mqueue', ...inert),
-    ...(privileged ? hostDevices('/dev') : standardDevices).map((path) => device(path)),
+    // In a user namespace the engine binds the standard devices itself.
+    ...(privileged ? hostDevices('/dev') : standardDevices)
+      .filter((path) => !host.rootless || !standardDevices.includes(path))
+      .map((path) => device(path)),
     fileSystem('sysfs', '/sys', access, ...inert),
     ...cgroupMounts(group, access),
   ].filter(({ destination }) => !given.some((mount) => isWithin(destination, mount.destination)))
