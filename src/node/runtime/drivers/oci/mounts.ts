@@ -84,7 +84,9 @@ function cgroupMounts(group: ContainerGroup | undefined, access: string): OciMou
 /** crun clears the mount flags of the root file system, so a hook sets nodev again. In a user namespace, devices cannot be created at all. */
 export function mountHooks(host: Host, { security }: ContainerConfig, rootfs: string): object {
   if (host.rootless || security.privileged || security.readOnlyRootFilesystem) return {}
-  return { createContainer: [{ path: findTool('mount'), args: ['mount', '-n', '-o', 'remount,bind,nodev', 'none', rootfs] }] }
+  // crun fails if a hook exits before it has read the container's state.
+  const script = 'while read -r line; do :; done; exec "$0" -n -o remount,bind,nodev none "$1"'
+  return { createContainer: [{ path: '/bin/sh', args: ['sh', '-c', script, findTool('mount'), rootfs] }] }
 }
 
 /** All mounts, parents first. Of several `binds` at one path, the last one counts. */
