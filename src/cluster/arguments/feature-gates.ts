@@ -104,15 +104,15 @@ export function readFeatureGates(component: string, gates: Readonly<Record<strin
     if (value !== 'true' && value !== 'false') refuse(flag, `${flag} sets ${name} to ${JSON.stringify(value)}, it must be true or false`)
     if (!names.includes(name)) {
       const near = nearest(name, names)
-      refuse(flag, `${flag} names ${name}, which is no feature gate${near ? `; did you mean ${near}?` : ''}`)
+      refuse(flag, `${flag} names ${name}, which is not a feature gate${near ? `; did you mean ${near}?` : ''}`)
     }
     const needed = gatesToTurnOn[name]
     if (needed !== undefined) {
       if (value === 'false') continue
       if (needed && !apisOn.includes(needed))
-        refuse(flag, `${flag} sets ${name} to true, for which --runtime-config has to turn ${needed} on`)
+        refuse(flag, `${flag} sets ${name} to true, which requires --runtime-config to enable ${needed}`)
       const other = gatesNeeded[name]
-      if (other && gates[other] !== 'true') refuse(flag, `${flag} sets ${name} to true, for which it has to set ${other} to true as well`)
+      if (other && gates[other] !== 'true') refuse(flag, `${flag} sets ${name} to true, which requires ${other}=true`)
       turnedOn.push(name)
       continue
     }
@@ -121,7 +121,7 @@ export function readFeatureGates(component: string, gates: Readonly<Record<strin
     if ((value === 'true') === isOn) continue
     const how = apis
       ? `it is on when --runtime-config turns ${apis.join(' or ')} on, and off otherwise`
-      : `here it is ${isOn} and cannot be changed`
+      : `but it is fixed at ${isOn} and cannot be changed`
     refuse(flag, `${flag} sets ${name} to ${value}, ${how}`)
   }
   return turnedOn

@@ -24,6 +24,8 @@ export interface ImageEntry {
   readonly files?: Readonly<Record<string, string>>
   /** Its shell is busybox, as the host's is where the host has none; and so are programs that the host lacks. */
   readonly busybox?: boolean
+  readonly env?: Readonly<Record<string, string>>
+  /** What runs in place of the image, for the pod's events. */
   readonly about: string
 }
 
@@ -36,19 +38,19 @@ const agnhostFiles = {
 }
 
 export const imageTable: readonly ImageEntry[] = [
-  { names: ['pause'], builtIn: 'pause', about: 'waits for SIGTERM' },
+  { names: ['pause'], builtIn: 'pause', about: 'a shell that waits for SIGTERM' },
   {
     names: ['busybox', 'alpine'],
     programs: ['sh'],
     commandOnly: true,
     busybox: true,
-    about: "busybox's shell where the host has busybox, and the programs of the host",
+    about: "the host's programs, with its busybox if it has one",
   },
   {
     names: ['debian', 'ubuntu', 'fedora', 'centos', 'rockylinux', 'almalinux', 'amazonlinux', 'bash', 'jessie-dnsutils', 'curl', 'toybox'],
     programs: ['sh'],
     commandOnly: true,
-    about: 'a shell and the programs of the host',
+    about: "the host's shell and programs",
   },
   { names: ['node'], programs: ['node'], commandOnly: true, about: 'the Node.js that runs Troupe' },
   { names: ['python'], programs: ['python3', 'python'], commandOnly: true, about: "the host's Python" },
@@ -56,25 +58,33 @@ export const imageTable: readonly ImageEntry[] = [
   { names: ['ruby'], programs: ['ruby'], commandOnly: true, about: "the host's Ruby" },
   { names: ['golang'], programs: ['bash', 'sh'], commandOnly: true, about: "a shell with the host's Go" },
   {
-    names: ['nginx', 'nginx-new', 'nginx-slim', 'nginx-unprivileged'],
+    names: ['nginx', 'nginx-new', 'nginx-slim'],
     builtIn: 'web',
     entrypoint: ['nginx'],
     commandOnly: true,
-    about: 'a static web server on port 80 with /usr/share/nginx/html or a welcome page',
+    about: 'a static web server on port 80 that serves /usr/share/nginx/html and ignores nginx.conf',
+  },
+  {
+    names: ['nginx-unprivileged'],
+    builtIn: 'web',
+    entrypoint: ['nginx'],
+    commandOnly: true,
+    env: { PORT: '8080' },
+    about: 'a static web server on port 8080 that serves /usr/share/nginx/html and ignores nginx.conf',
   },
   {
     names: ['httpd', 'httpd-new', 'apache'],
     builtIn: 'web',
     entrypoint: ['httpd'],
     commandOnly: true,
-    about: 'a static web server on port 80 with /usr/local/apache2/htdocs or a welcome page',
+    about: 'a static web server on port 80 that serves /usr/local/apache2/htdocs and ignores httpd.conf',
   },
   {
     names: ['agnhost'],
     builtIn: 'agnhost',
     defaults: ['pause'],
     files: agnhostFiles,
-    about: "the commands of Kubernetes' own test image that its conformance tests use",
+    about: 'a reimplementation of the agnhost commands that the conformance tests use',
   },
   ...['nautilus', 'kitten'].map(
     (name): ImageEntry => ({
@@ -82,7 +92,7 @@ export const imageTable: readonly ImageEntry[] = [
       builtIn: 'agnhost',
       defaults: ['test-webserver'],
       files: { ...agnhostFiles, '/data.json': `${name}.json` },
-      about: 'agnhost test-webserver, with a file that says which of the two it is',
+      about: 'a web server that serves /data.json',
     }),
   ),
   {
@@ -90,9 +100,9 @@ export const imageTable: readonly ImageEntry[] = [
     builtIn: 'agnhost',
     defaults: ['nonewprivs'],
     files: agnhostFiles,
-    about: 'says as whom a program runs that wants to run as root',
+    about: 'a program that prints the effective uid of a setuid program',
   },
-  { names: ['hello-world'], builtIn: 'hello', about: 'greets and ends' },
+  { names: ['hello-world'], builtIn: 'hello', about: 'a program that prints a greeting' },
   { names: ['redis', 'valkey'], programs: ['redis-server', 'valkey-server'], commandOnly: true, about: "the host's redis-server" },
   { names: ['postgres'], programs: ['postgres'], commandOnly: true, about: "the host's postgres" },
   { names: ['etcd'], programs: ['etcd'], commandOnly: true, about: "the host's etcd" },
@@ -133,6 +143,14 @@ export function findImage(image: string): ImageEntry | undefined {
   return last === undefined ? undefined : imageTable.find(({ names }) => names.includes(last))
 }
 
+const useOci = 'Use --runtime oci to run the real image.'
+
+/** The text of the StandInImage event. `program` is the host program that starts, if it is known. */
+export function describeStandIn(image: string, program: string | undefined): string {
+  const about = findImage(image)?.about ?? "the container's command from the host"
+  return `In place of image "${image}", the process runtime runs ${about}${program ? ` (${program})` : ''}. ${useOci}`
+}
+
 /** What to run: a program by name or path with its arguments, or one that Troupe brings along. */
 export type ImageProgram =
   | { readonly type: 'program'; readonly argv: readonly string[] }
@@ -159,7 +177,8 @@ export function resolveImage(
   const entry = findImage(image)
   if (command.length) return resolveCommand(image, entry, [...command, ...args], host)
   if (!entry) return { type: 'none', message: unmapped(image) }
-  if (entry.commandOnly && args.length) return resolveCommand(image, entry, args, host)
+  // The entrypoints of the official images pass options on to their program.
+  if (entry.commandOnly && args.length && !args[0]?.startsWith('-')) return resolveCommand(image, entry, args, host)
   const found = (entry.programs ?? []).map((program) => host.find(program)).find((path) => path !== undefined)
   const tail = [...(entry.entrypoint ?? []), ...(args.length ? args : (entry.defaults ?? []))]
   if (found) return { type: 'program', argv: [found, ...tail] }
@@ -167,7 +186,7 @@ export function resolveImage(
   if (entry.builtIn) return { type: 'built-in', program: entry.builtIn, ...(path ? { path } : {}), args: tail }
   return {
     type: 'none',
-    message: `image "${image}" stands for ${(entry.programs ?? []).join(' or ')}, and this machine has no such program on PATH`,
+    message: `the process runtime runs the host's ${(entry.programs ?? []).join(' or ')} in place of image "${image}", and there is no such program on PATH. ${useOci}`,
   }
 }
 
@@ -197,6 +216,6 @@ const builtInPaths: Readonly<Record<string, BuiltInProgram>> = {
 
 function unmapped(image: string, program?: string): string {
   return program === undefined
-    ? `failed to pull and unpack image "${qualifiedImage(image)}": the process runtime pulls no images, it knows no program for this one, and the container gives no command`
-    : `failed to pull and unpack image "${qualifiedImage(image)}": the process runtime pulls no images, and "${program}" is not on this machine's PATH`
+    ? `failed to pull and unpack image "${qualifiedImage(image)}": the process runtime pulls no images, has no stand-in for this one, and the container has no command. ${useOci}`
+    : `failed to pull and unpack image "${qualifiedImage(image)}": the process runtime pulls no images, and "${program}" is not on this machine's PATH. ${useOci}`
 }

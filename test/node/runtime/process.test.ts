@@ -267,24 +267,25 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.match(await exitOf(runtime, id), { code: 6 })
     })
 
-    t.test(
-      'a termination message is read from its file, or from the log when that is asked for',
-      { skip: level === 'plain' && 'files have no place of their own at level plain' },
-      async (t) => {
-        const written = await run(
-          runtime,
-          sandbox,
-          containerConfig(directory, { command: ['sh', '-c', 'printf DONE > /dev/termination-log'] }),
-        )
-        t.match(await exitOf(runtime, written), { message: 'DONE' })
-        const logged = await run(
-          runtime,
-          sandbox,
-          containerConfig(directory, { command: ['sh', '-c', 'echo why; exit 1'], terminationMessagePolicy: 'FallbackToLogsOnError' }),
-        )
-        t.match(await exitOf(runtime, logged), { message: 'why\n' })
-      },
-    )
+    if (level !== 'plain')
+      t.test(
+        'a termination message is read from its file, or from the log when that is asked for',
+
+        async (t) => {
+          const written = await run(
+            runtime,
+            sandbox,
+            containerConfig(directory, { command: ['sh', '-c', 'printf DONE > /dev/termination-log'] }),
+          )
+          t.match(await exitOf(runtime, written), { message: 'DONE' })
+          const logged = await run(
+            runtime,
+            sandbox,
+            containerConfig(directory, { command: ['sh', '-c', 'echo why; exit 1'], terminationMessagePolicy: 'FallbackToLogsOnError' }),
+          )
+          t.match(await exitOf(runtime, logged), { message: 'why\n' })
+        },
+      )
 
     t.test('Node programs find names that no resolv.conf leads to', async (t) => {
       const names = createNameSockets([])
@@ -306,56 +307,58 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.same(logLines(logPath), ['stdout F 10.3.0.1', 'stdout F 10.3.0.1'])
     })
 
-    t.test('a container has its own file system, host name and processes', { skip: level === 'plain' && 'needs namespaces' }, async (t) => {
-      const volume = join(directory, 'volume')
-      mkdirSync(volume, { recursive: true })
-      writeFileSync(join(volume, 'token'), 'secret')
-      const logPath = join(directory, 'logs', 'root', '0.log')
-      const script =
-        'hostname; echo $$; cat /var/run/secrets/kubernetes.io/serviceaccount/token; echo; echo x > /troupe-test && echo wrote; ls /tmp | wc -l; (echo y > /ro/token) 2>/dev/null || echo read-only; cat /data/new/place/token; echo'
-      const id = await run(
-        runtime,
-        sandbox,
-        containerConfig(directory, {
-          command: ['sh', '-c', script],
-          logPath,
-          mounts: [
-            { hostPath: volume, containerPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
-            { hostPath: volume, containerPath: '/ro', readOnly: true },
-            { hostPath: volume, containerPath: '/data/new/place', readOnly: false },
-          ],
-        }),
-      )
-      t.match(await exitOf(runtime, id), { code: 0 })
-      t.same(logLines(logPath), [
-        'stdout F p',
-        'stdout F 1',
-        'stdout F secret',
-        'stdout F wrote',
-        'stdout F 0',
-        'stdout F read-only',
-        'stdout F secret',
-      ])
-      t.throws(() => readFileSync('/troupe-test'), 'the host was not written to')
-    })
-
-    t.test(
-      'busybox has its own shell, and control groups of one version',
-      { skip: (level === 'plain' || probeLevel(directory).root !== 'overlay') && 'needs an overlay' },
-      async (t) => {
-        const logPath = join(directory, 'logs', 'busybox', '0.log')
-        const script = 'basename "$(readlink -f /bin/sh)"; cut -d" " -f3 /proc/mounts | grep ^cgroup | sort -u | wc -l'
-        t.match(
-          await exitOf(runtime, await run(runtime, sandbox, containerConfig(directory, { command: ['sh', '-c', script], logPath }))),
-          {
-            code: 0,
-          },
+    if (level !== 'plain')
+      t.test('a container has its own file system, host name and processes', async (t) => {
+        const volume = join(directory, 'volume')
+        mkdirSync(volume, { recursive: true })
+        writeFileSync(join(volume, 'token'), 'secret')
+        const logPath = join(directory, 'logs', 'root', '0.log')
+        const script =
+          'hostname; echo $$; cat /var/run/secrets/kubernetes.io/serviceaccount/token; echo; echo x > /troupe-test && echo wrote; ls /tmp | wc -l; (echo y > /ro/token) 2>/dev/null || echo read-only; cat /data/new/place/token; echo'
+        const id = await run(
+          runtime,
+          sandbox,
+          containerConfig(directory, {
+            command: ['sh', '-c', script],
+            logPath,
+            mounts: [
+              { hostPath: volume, containerPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
+              { hostPath: volume, containerPath: '/ro', readOnly: true },
+              { hostPath: volume, containerPath: '/data/new/place', readOnly: false },
+            ],
+          }),
         )
-        const [shell, versions] = logLines(logPath).map((line) => line.split(' ')[2])
-        t.equal(shell, findApplet('sh') ? 'busybox' : basename(realpathSync('/bin/sh')))
-        t.ok(Number(versions) <= 1, 'who finds the newer version looks for no other')
-      },
-    )
+        t.match(await exitOf(runtime, id), { code: 0 })
+        t.same(logLines(logPath), [
+          'stdout F p',
+          'stdout F 1',
+          'stdout F secret',
+          'stdout F wrote',
+          'stdout F 0',
+          'stdout F read-only',
+          'stdout F secret',
+        ])
+        t.throws(() => readFileSync('/troupe-test'), 'the host was not written to')
+      })
+
+    if (level !== 'plain')
+      t.test(
+        'busybox has its own shell, and control groups of one version',
+        { skip: probeLevel(directory).root !== 'overlay' && 'needs overlayfs: run as root' },
+        async (t) => {
+          const logPath = join(directory, 'logs', 'busybox', '0.log')
+          const script = 'basename "$(readlink -f /bin/sh)"; cut -d" " -f3 /proc/mounts | grep ^cgroup | sort -u | wc -l'
+          t.match(
+            await exitOf(runtime, await run(runtime, sandbox, containerConfig(directory, { command: ['sh', '-c', script], logPath }))),
+            {
+              code: 0,
+            },
+          )
+          const [shell, versions] = logLines(logPath).map((line) => line.split(' ')[2])
+          t.equal(shell, findApplet('sh') ? 'busybox' : basename(realpathSync('/bin/sh')))
+          t.ok(Number(versions) <= 1, 'who finds the newer version looks for no other')
+        },
+      )
 
     t.test('a volume in memory is shared by containers, bounded, and unseen by the machine', async (t) => {
       const volume = join(directory, 'volumes', 'memory')

@@ -7,13 +7,16 @@
  * dies. At level plain the program leads a session of its own, and what escaped from it is found by the marker in its
  * environment.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
-import type { ContainerSecurity } from '../../runtime.js'
+import type { ContainerSecurity, NamespaceModes } from '../../runtime.js'
+import { spawnWithPipes } from '../pipes.js'
 import { type ContainerProcess, defaultCapabilities, descendants, exitOf, send } from '../processes.js'
 import { quoted } from '../shell.js'
-import type { Level } from './level.js'
+import { hostPath, type Level } from './level.js'
 import { type Sysctls, sysctlCommands } from './sysctls.js'
 
 export interface ProcessSpec {
@@ -27,6 +30,9 @@ export interface ProcessSpec {
   readonly sysctls?: Sysctls
   /** Files to write one's process id to, to be in the container's control group. */
   readonly joining?: readonly string[]
+  readonly namespaces?: NamespaceModes | undefined
+  /** ns only: a process whose PID and IPC namespaces the container joins. */
+  readonly sharesWith?: number | undefined
   /** ns only. */
   readonly rootfs?: { readonly root: string; readonly fstab: string }
 }
@@ -47,17 +53,16 @@ ${sysctlCommands(sysctls, '"$root"/proc')}[ -z "$hostname" ] || "$hostname" "$na
 exec "$chroot" "$root" /bin/sh -c 'echo started >&3; exec 3>&-; cd "$0" && exec "$@"' "$cwd" "$@"`
 
 /** Starts a container's program. */
-export function startProcess(spec: ProcessSpec, level: Level): ContainerProcess {
+export async function startProcess(spec: ProcessSpec, level: Level): Promise<ContainerProcess> {
   const tool = (name: string): string => level.tools[name] ?? name
-  const deathSignal = level.tools['setpriv'] ? [level.tools['setpriv'], '--pdeathsig', 'KILL'] : []
+  const deathSignal = dieWithParent(level)
   // The terminal is made inside the namespaces: a shell can only control one whose session it can see.
   const command = spec.tty
     ? terminal([...asUser(spec.security, level), ...spec.argv], level)
     : [...asUser(spec.security, level), ...spec.argv]
   const inside = spec.rootfs
     ? [
-        tool('unshare'),
-        ...level.unshare,
+        ...namespaceCommand(spec, level),
         tool('sh'),
         '-c',
         parent,
@@ -72,23 +77,11 @@ export function startProcess(spec: ProcessSpec, level: Level): ContainerProcess 
       ]
     : []
   const scene = spec.rootfs ? [level.tools['hostname'] ?? '', spec.hostname, spec.cwd] : []
-  const [program = '', ...args] = [
-    ...joined(spec, level),
-    ...deathSignal,
-    ...inside,
-    ...scene,
-    ...(spec.rootfs ? lostVariables(spec.env) : []),
-    ...command,
-  ]
-  const child = spawn(program, args, {
-    detached: true,
-    env: { ...spec.env },
-    cwd: spec.rootfs ? '/' : spec.cwd,
-    stdio: [spec.stdin || spec.tty ? 'pipe' : 'ignore', 'pipe', 'pipe', 'pipe'],
-  })
-  const started = spec.rootfs ? readyOf(child) : spawned(child)
+  const argv = [...joined(spec, level), ...deathSignal, ...inside, ...scene, ...(spec.rootfs ? lostVariables(spec.env) : []), ...command]
+  const child = await spawnCommand(argv, spec, spec.rootfs ? ['pipe'] : [])
+  const started = spec.rootfs ? readyOf(child) : Promise.resolve()
   started.catch(() => {})
-  const init = () => (child.pid === undefined ? undefined : spec.rootfs ? findInit(child.pid) : child.pid)
+  const init = () => (child.pid === undefined ? undefined : spec.rootfs ? descendants(child.pid)[0] : child.pid)
   const exited = exitOf(child)
   child.stdin?.on('error', () => {})
   return {
@@ -113,7 +106,7 @@ export function startProcess(spec: ProcessSpec, level: Level): ContainerProcess 
 }
 
 /** Starts a command in a running container, with the container's environment and file system. */
-export function enterProcess(spec: ProcessSpec, level: Level, init: number | undefined): ChildProcess {
+export function enterProcess(spec: ProcessSpec, level: Level, init: number | undefined): Promise<ChildProcess> {
   const tool = (name: string): string => level.tools[name] ?? name
   const command = spec.tty
     ? terminal([...asUser(spec.security, level), ...spec.argv], level)
@@ -121,13 +114,53 @@ export function enterProcess(spec: ProcessSpec, level: Level, init: number | und
   const inside = spec.rootfs
     ? [tool('nsenter'), '-t', String(init), ...level.enter, '--', '/bin/sh', '-c', 'cd "$0" && exec "$@"', spec.cwd]
     : []
-  const [program = '', ...args] = [...joined(spec, level), ...inside, ...(spec.rootfs ? lostVariables(spec.env) : []), ...command]
-  return spawn(program, args, {
-    detached: true,
-    env: { ...spec.env },
-    cwd: spec.rootfs ? '/' : spec.cwd,
-    stdio: [spec.stdin || spec.tty ? 'pipe' : 'ignore', 'pipe', 'pipe'],
-  })
+  const argv = [...joined(spec, level), ...inside, ...(spec.rootfs ? lostVariables(spec.env) : []), ...command]
+  return spawnCommand(argv, spec, [])
+}
+
+/** On Linux the standard streams are real pipes, because /dev/stdout cannot be opened on the sockets that Node would use. */
+async function spawnCommand(argv: readonly string[], spec: ProcessSpec, extra: readonly 'pipe'[]): Promise<ChildProcess> {
+  const options = { detached: true, env: { ...spec.env }, cwd: spec.rootfs ? '/' : spec.cwd }
+  const stdin = spec.stdin || spec.tty
+  const child =
+    process.platform === 'linux'
+      ? await spawnWithPipes(argv, { ...options, stdin, extra })
+      : spawn(argv[0] ?? '', argv.slice(1), { ...options, stdio: [stdin ? 'pipe' : 'ignore', 'pipe', 'pipe'] })
+  await once(child, 'spawn')
+  return child
+}
+
+/** Starts process 1 of the namespaces that a pod's containers share. It only reaps orphans; killing it kills them all. */
+export async function startPause(level: Level, namespaces: NamespaceModes): Promise<{ readonly pid: number | undefined; kill(): void }> {
+  const shell = [level.tools['sh'] ?? 'sh', '-c']
+  const script = 'echo started >&3; exec 3>&-; while :; do sleep 86400 & wait; done'
+  const [program = '', ...args] = [
+    ...dieWithParent(level),
+    ...namespaceCommand({ namespaces }, level),
+    ...shell,
+    parent,
+    ...dieWithParent(level),
+    ...shell,
+    script,
+    'pause',
+  ]
+  const child = spawn(program, args, { detached: true, cwd: '/', env: { PATH: hostPath() }, stdio: ['ignore', 'ignore', 'ignore', 'pipe'] })
+  await readyOf(child)
+  const pid = child.pid as number
+  return { pid: descendants(pid)[0], kill: () => void (child.exitCode ?? child.signalCode ?? send(-pid, 'SIGKILL')) }
+}
+
+/** The prefix that creates or joins namespaces. The PID namespace applies to the children of the command that follows. */
+function namespaceCommand({ namespaces, sharesWith }: Pick<ProcessSpec, 'namespaces' | 'sharesWith'>, level: Level): string[] {
+  const { unshare = 'unshare', nsenter = 'nsenter' } = level.tools
+  if (sharesWith !== undefined)
+    return [nsenter, '-t', String(sharesWith), '-F', ...level.enter.filter((flag) => !/^-[murw]$/.test(flag)), unshare, '-m', '-u']
+  const ofHost = [namespaces?.pid === 'node' && '-p', namespaces?.ipc === 'node' && '-i']
+  return [unshare, ...level.unshare.filter((flag) => !ofHost.includes(flag))]
+}
+
+function dieWithParent({ tools }: Level): string[] {
+  return tools['setpriv'] ? [tools['setpriv'], '--pdeathsig', 'KILL'] : []
 }
 
 /** Joins the container's control group before anything else. */
@@ -159,18 +192,6 @@ function isTerminal(pid: number): boolean {
   } catch {
     return false
   }
-}
-
-/** The descendant that is process 1 of a namespace of its own. */
-function findInit(pid: number): number | undefined {
-  return descendants(pid).find((each) => {
-    try {
-      const ids = /^NSpid:\s*(.*)$/m.exec(readFileSync(`/proc/${each}/status`, 'utf8'))?.[1]?.split(/\s+/) ?? []
-      return ids.length > 1 && ids.at(-1) === '1'
-    } catch {
-      return false
-    }
-  })
 }
 
 /** setpriv's arguments for the user, groups and capabilities a container is to have; nothing where that is not possible. */
@@ -211,12 +232,5 @@ function readyOf(child: ChildProcess): Promise<void> {
     report.on('error', () => {})
     // Whoever could report has ended then; the exit alone may be heard of before what was said.
     report.once('end', () => reject(new Error(text.trim() || 'the container ended before its program was started')))
-  })
-}
-
-function spawned(child: ChildProcess): Promise<void> {
-  return new Promise((resolve, reject) => {
-    child.once('spawn', () => resolve())
-    child.once('error', reject)
   })
 }

@@ -1,7 +1,5 @@
 /**
- * The runtime server's memory and hands: sandboxes and containers of all nodes of one cluster, what became of them, and
- * what can be done with them. It keeps everything a kubelet needs to find its pods again; a container's process belongs to
- * this server, not to the kubelet that asked for it.
+ * The process runtime's sandboxes and containers. Each container is a host program that stands in for its image.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -9,15 +7,15 @@ import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
-import { findImage, qualifiedImage, resolveImage } from '../../images.js'
+import { describeStandIn, findImage, qualifiedImage, resolveImage } from '../../images.js'
 import type { ContainerConfig, ExecOptions, PulledImage, SandboxConfig } from '../../runtime.js'
 import type { ControlGroups } from '../cgroups.js'
-import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess } from '../container-table.js'
+import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess, type SandboxEntry } from '../container-table.js'
 import { killTree } from '../processes.js'
 import { killMarked, markerVariable } from '../stragglers.js'
 import { resolveSubPath } from '../sub-path.js'
 import { applyOwnership } from '../volume-files.js'
-import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startProcess } from './container-process.js'
+import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startPause, startProcess } from './container-process.js'
 import { imageMount } from './image-volume.js'
 import { findApplet, findProgram, hostPath, imageHost, type Level } from './level.js'
 import { builtInCommand, fileOf, programFile } from './programs.js'
@@ -41,7 +39,12 @@ interface ProcessEntry extends ContainerEntry {
   spec?: ProcessSpec
 }
 
-export class Containers extends ContainerTable<ProcessEntry> {
+interface ProcessSandbox extends SandboxEntry {
+  /** Only pods that share a process namespace have one. */
+  readonly pause: Awaited<ReturnType<typeof startPause>> | undefined
+}
+
+export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
   readonly options: ContainersOptions
 
   constructor(options: ContainersOptions) {
@@ -58,6 +61,10 @@ export class Containers extends ContainerTable<ProcessEntry> {
     return {
       id: qualifiedImage(image),
       sizeBytes,
+      standIn: describeStandIn(
+        image,
+        program === process.execPath ? `Node.js ${process.versions.node}` : resolved.type === 'program' ? program : undefined,
+      ),
       user: process.getuid?.() === 0 || this.options.level.name === 'ns' ? 0 : (process.getuid?.() ?? 0),
     }
   }
@@ -65,8 +72,16 @@ export class Containers extends ContainerTable<ProcessEntry> {
   async runSandbox(config: SandboxConfig): Promise<string> {
     await checkSysctls(this.options.level, config.sysctls)
     const id = randomBytes(32).toString('hex')
-    this.sandboxes.set(id, { id, config, createdAt: Date.now(), ready: true })
+    const { level, groups } = this.options
+    const group = config.resources && groups?.make(`pod${config.uid}-${id.slice(0, 8)}`, config.resources)
+    const pause = level.name === 'ns' && config.namespaces?.pid === 'pod' ? await startPause(level, config.namespaces) : undefined
+    this.sandboxes.set(id, { id, config, createdAt: Date.now(), ready: true, group, pause })
     return id
+  }
+
+  override async stopSandbox(id: string): Promise<void> {
+    await super.stopSandbox(id)
+    this.sandboxes.get(id)?.pause?.kill()
   }
 
   async create(sandboxId: string, given: ContainerConfig): Promise<string> {
@@ -76,18 +91,20 @@ export class Containers extends ContainerTable<ProcessEntry> {
       given.mounts.map(async (mount) => {
         if (mount.image !== undefined) return imageMount(mount, this.options.level, this.options.hidden)
         const { subPath, ...rest } = mount
-        return subPath ? { ...rest, hostPath: await resolveSubPath(mount.hostPath, subPath) } : rest
+        return subPath ? { ...rest, hostPath: await resolveSubPath(mount.hostPath, subPath).catch(refuseConfig) } : rest
       }),
     )
     const config = { ...given, mounts }
     const entry = this.newEntry(sandboxId, config, qualifiedImage(config.image), this.options.directory)
+    const { runAsUser: uid = 0, runAsGroup: gid = 0, supplementalGroups } = config.security
+    if (this.options.level.users) entry.user = { uid, gid, supplementalGroups: [...new Set([gid, ...supplementalGroups])] }
     this.containers.set(entry.id, entry)
     return entry.id
   }
 
-  exec(entry: ProcessEntry, { command, stdin, tty }: ExecOptions): ExecProcess {
+  async exec(entry: ProcessEntry, { command, stdin, tty }: ExecOptions): Promise<ExecProcess> {
     const { level } = this.options
-    const child = enterProcess(this.specFor(entry, command, { stdin, tty }), level, entry.process?.init())
+    const child = await enterProcess(this.specFor(entry, command, { stdin, tty }), level, entry.process?.init())
     const { pid } = child
     return {
       child,
@@ -123,6 +140,7 @@ export class Containers extends ContainerTable<ProcessEntry> {
   /** Kills everything at once. */
   killAll(): void {
     for (const entry of this.containers.values()) if (entry.state.type === 'running') entry.process?.kill()
+    for (const { pause } of this.sandboxes.values()) pause?.kill()
     killMarked(`${this.options.cluster}/`)
   }
 
@@ -133,7 +151,7 @@ export class Containers extends ContainerTable<ProcessEntry> {
     const argv = this.commandOf(entry)
     const env = this.environmentOf(entry)
     const messageFile = createMessageFile(entry)
-    const group = this.options.groups?.make(entry.id.slice(0, 24), config)
+    const group = (entry.sandbox.group ?? this.options.groups)?.make(entry.id.slice(0, 24), config)
     if (group) entry.group = group
     const rootfs = level.name === 'ns' ? this.rootfsOf(entry, messageFile) : undefined
     const cwd = config.workingDir || (rootfs ? '/' : entry.directory)
@@ -147,16 +165,22 @@ export class Containers extends ContainerTable<ProcessEntry> {
       stdin: config.stdin,
       tty: config.tty,
       security: config.security,
+      namespaces: entry.sandbox.config.namespaces,
+      sharesWith: config.targetContainerId
+        ? this.running(config.targetContainerId).process?.init()
+        : this.readySandbox(entry.sandbox.id).pause?.pid,
       ...(entry.sandbox.config.sysctls ? { sysctls: entry.sandbox.config.sysctls } : {}),
       ...(group ? { joining: group.joining } : {}),
       ...(rootfs ? { rootfs } : {}),
     }
     if (!this.visible(entry, argv[0] ?? '')) throw new Error(notFound(argv[0] ?? '', env['PATH']))
     entry.spec = spec
+    // The kernel kills what a container leaves behind only if it had a PID namespace to itself.
+    const ownsProcesses = rootfs && !spec.sharesWith && spec.namespaces?.pid !== 'node'
     await this.run(
       entry,
       () => startProcess(spec, level),
-      () => void (rootfs || killMarked(`${this.options.cluster}/${entry.id}`)),
+      () => void (ownsProcesses || killMarked(`${this.options.cluster}/${entry.id}`)),
     )
   }
 
@@ -174,7 +198,8 @@ export class Containers extends ContainerTable<ProcessEntry> {
     const programs = this.options.level.name === 'ns' ? programsInside : this.options.programs
     const env: Record<string, string> = {
       PATH: hostPath(),
-      HOME: homedir(),
+      HOME: this.makeHome(entry),
+      ...findImage(config.image)?.env,
       HOSTNAME: sandbox.config.hostname,
       ...(config.tty ? { TERM: 'xterm' } : {}),
     }
@@ -192,6 +217,15 @@ export class Containers extends ContainerTable<ProcessEntry> {
       env['PYTHONPATH'] = [programs, env['PYTHONPATH']].filter(Boolean).join(':')
     }
     return env
+  }
+
+  /** Only an overlay keeps a container's writes out of the user's real home directory. */
+  private makeHome({ directory }: ContainerEntry): string {
+    const { name, root } = this.options.level
+    if (root === 'overlay') return homedir()
+    const home = join(directory, name === 'ns' ? 'fresh/run/home' : 'home')
+    mkdirSync(home, { recursive: true })
+    return name === 'ns' ? '/run/home' : home
   }
 
   private rootfsOf(entry: ContainerEntry, messageFile: string): { root: string; fstab: string } {
@@ -244,6 +278,10 @@ export class Containers extends ContainerTable<ProcessEntry> {
 function shellOf({ image, env }: ContainerConfig): string | undefined {
   const bash = env.every(({ name }) => isShellName(name)) ? undefined : findProgram('bash')
   return bash ?? (findImage(image)?.busybox ? findApplet('sh') : undefined)
+}
+
+function refuseConfig(error: Error): never {
+  throw new CodedError('CreateContainerConfig', error.message)
 }
 
 function notFound(program: string, path: string | undefined): string {

@@ -21,7 +21,8 @@ function absent(hidden: readonly string[]): string[] {
 /** The mount with the directory of this machine that holds the image's files. Throws where this level cannot mount one, and for a subPath there is not. */
 export function imageMount({ image, subPath = '', ...mount }: Mount, level: Level, hidden: readonly string[]): Mount {
   const fail = (why: string) => new CodedError('CreateContainer', `failed to mount image volume "${image}": ${why}`)
-  if (level.name !== 'ns' || level.root !== 'overlay') throw fail('this node has no file systems for images: they need root on Linux')
+  if (level.name !== 'ns' || level.root !== 'overlay')
+    throw fail('on the process runtime, image volumes need root on Linux; use --runtime oci')
   const path = join('/', subPath)
   const real = existsSync(path) ? realpathSync(path) : undefined
   if (real === undefined || absent(hidden).some((place) => isBelow(real, place))) throw fail(`subPath "${subPath}" does not exist`)

@@ -64,7 +64,8 @@ export const imageHost: ImageHost = { find: findProgram, busybox: findApplet }
 export function probeLevel(directory: string, wanted: 'ns' | 'plain' | 'auto' = 'auto'): Level {
   const tools: Record<string, string> = {}
   for (const tool of ['unshare', 'nsenter', 'setpriv', 'mount', 'chroot', 'sh', 'script', 'stty', 'hostname']) {
-    const found = findProgram(tool)
+    // Debian keeps chroot in /usr/sbin, which is not on an ordinary user's PATH.
+    const found = findProgram(tool, `${hostPath()}:/usr/sbin:/sbin`)
     if (found) tools[tool] = found
   }
   const plain = (reason: string): Level => ({
@@ -84,7 +85,7 @@ export function probeLevel(directory: string, wanted: 'ns' | 'plain' | 'auto' = 
   const root = process.getuid?.() === 0
   let reason = ''
   for (const user of root ? [false, true] : [true]) {
-    const unshare = [user ? '-Urpmiu' : '-pmiu']
+    const unshare = [...(user ? ['-Ur'] : []), '-p', '-m', '-i', '-u']
     const enter = ['-m', '-u', '-i', '-p', '-r', '-w', ...(user ? ['-U', '--preserve-credentials'] : [])]
     const trial = spawnSync(tools['unshare'] as string, [...unshare, '-f', tools['sh'] as string, '-c', 'mount -t proc proc /proc'], {
       timeout: 5000,
@@ -95,7 +96,7 @@ export function probeLevel(directory: string, wanted: 'ns' | 'plain' | 'auto' = 
       continue
     }
     const overlay = !user && overlayWorks(directory, tools, unshare)
-    const about = `${user ? 'user namespace of an unprivileged user' : 'root'}, ${overlay ? 'overlay over the host root' : 'root assembled of host directories'}`
+    const about = `${user ? 'user namespace of an unprivileged user' : 'root'}, ${overlay ? 'overlay over the host root' : 'root assembled from host directories'}`
     return {
       name: 'ns',
       reason: about,

@@ -110,7 +110,7 @@ const http = require('node:http'), fs = require('node:fs'), path = require('node
 const name = process.argv[2] === 'httpd' ? 'httpd' : 'nginx'
 const root = name === 'httpd' ? '/usr/local/apache2/htdocs' : '/usr/share/nginx/html'
 const welcome = name === 'httpd' ? '<html><body><h1>It works!</h1></body></html>\n'
-  : '<!DOCTYPE html>\n<html>\n<head>\n<title>Welcome to nginx!</title>\n</head>\n<body>\n<h1>Welcome to nginx!</h1>\n<p>Served by Troupe, which runs no images: this page stands in for them.</p>\n</body>\n</html>\n'
+  : '<!DOCTYPE html>\n<html>\n<head>\n<title>Welcome to nginx!</title>\n</head>\n<body>\n<h1>Welcome to nginx!</h1>\n<p>Served by the nginx stand-in of the Troupe process runtime. Use --runtime oci to run the real image.</p>\n</body>\n</html>\n'
 const types = { '.html': 'text/html', '.css': 'text/css', '.js': 'application/javascript', '.json': 'application/json', '.txt': 'text/plain', '.svg': 'image/svg+xml', '.png': 'image/png' }
 const server = http.createServer((request, response) => {
   const send = (code, type, body) => {
@@ -128,7 +128,7 @@ const server = http.createServer((request, response) => {
     send(404, 'text/html', '<html>\n<head><title>404 Not Found</title></head>\n<body><center><h1>404 Not Found</h1></center></body>\n</html>\n')
   })
 })
-server.on('error', (error) => { console.error(String(error.message)); process.exit(1) })
+server.on('error', (error) => { console.error(error.message + (error.code === 'EACCES' ? '. Ports below 1024 need root: use the image nginxinc/nginx-unprivileged (port 8080), or --runtime oci.' : '')); process.exit(1) })
 server.listen(Number(process.env.PORT || 80), process.env.POD_IP || '0.0.0.0')
 for (const signal of ['SIGTERM', 'SIGQUIT', 'SIGINT']) process.on(signal, () => { server.close(() => process.exit(0)); server.closeAllConnections() })
 `

@@ -10,6 +10,7 @@
  * `mount -a` works off in order inside the container's mount namespace.
  */
 import {
+  chmodSync,
   closeSync,
   copyFileSync,
   existsSync,
@@ -60,6 +61,9 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
   const table: string[] = []
   const add = (source: string, target: string, type: string, flags: string) =>
     table.push(`${escapeField(source)} ${escapeField(join(root, target))} ${type} ${flags} 0 0`)
+  // For the mounts that make up the root file system, as opposed to volumes and /dev.
+  const addToRoot: typeof add = (source, target, type, flags) =>
+    add(source, target, type, options.readOnly && target !== '/dev' ? `${flags},ro` : flags)
 
   const imageFiles = Object.entries(options.files).map(([containerPath, hostPath]): Mount => ({ hostPath, containerPath, readOnly: false }))
   // The volumes' places by real path, outermost first, so that one may lie in another.
@@ -71,14 +75,16 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
     table.push(
       `overlay ${escapeField(root)} overlay lowerdir=/,upperdir=${escapeField(upper)},workdir=${escapeField(join(directory, 'work'))}${options.readOnly ? ',ro' : ''} 0 0`,
     )
-    for (const path of hostSubmounts(options.hidden)) add(path, path, 'none', 'rbind')
-  } else
+    for (const path of hostSubmounts(options.hidden)) addToRoot(path, path, 'none', 'rbind')
+  } else {
+    if (options.readOnly) addToRoot(root, '.', 'none', 'bind')
     assemble(
       '/',
       root,
       mounts.map(({ target }) => target),
-      add,
+      addToRoot,
     )
+  }
 
   if (kind === 'overlay') for (const { hostPath, containerPath } of imageFiles) copyFileSync(hostPath, join(upper, containerPath))
   if (kind === 'overlay' && options.shell) {
@@ -88,10 +94,11 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
   }
   for (const path of fresh) {
     mkdirSync(join(upper, path), { recursive: true })
-    mkdirSync(join(directory, 'fresh', path), { recursive: true, mode: path === '/tmp' ? 0o1777 : 0o755 })
-    add(join(directory, 'fresh', path), path, 'none', 'bind')
+    mkdirSync(join(directory, 'fresh', path), { recursive: true })
+    addToRoot(join(directory, 'fresh', path), path, 'none', 'bind')
   }
   prepareDevices(join(directory, 'fresh', 'dev'), add)
+  for (const path of ['tmp', 'dev/shm', 'dev/mqueue']) chmodSync(join(directory, 'fresh', path), 0o1777)
   for (const path of ['/proc', '/sys']) mkdirSync(join(upper, path), { recursive: true })
   add('proc', '/proc', 'proc', 'nosuid,nodev,noexec')
   if (kind !== 'overlay' || !addOldGroups(join(directory, 'fresh', 'cgroup'), add)) add('/sys', '/sys', 'none', 'rbind')
@@ -189,7 +196,7 @@ function assemble(
 }
 
 function prepareDevices(dev: string, add: (source: string, target: string, type: string, flags: string) => void): void {
-  for (const name of ['pts', 'shm', 'mqueue']) mkdirSync(join(dev, name), { recursive: true, mode: 0o1777 })
+  for (const name of ['pts', 'shm', 'mqueue']) mkdirSync(join(dev, name), { recursive: true })
   for (const name of devices) {
     if (!existsSync(`/dev/${name}`)) continue
     closeSync(openSync(join(dev, name), 'a'))

@@ -8,6 +8,7 @@
  *
  * Run as: node server.js '<ServerOptions as JSON>'. Says {"type":"ready"} on its standard output when it listens.
  */
+
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { MemoryOptions, RuntimeInfo } from '../../runtime.js'
@@ -15,7 +16,9 @@ import { openControlGroups } from '../cgroups.js'
 import { describeMachine } from '../machine.js'
 import { type Calls, serveRuntime } from '../serve.js'
 import { killMarked } from '../stragglers.js'
+import { directoryBytes, readVolumeFile } from '../volume-files.js'
 import { Containers } from './containers.js'
+import { featuresOf } from './features.js'
 import { probeLevel } from './level.js'
 import { mountMemory } from './memory.js'
 import { writePrograms } from './programs.js'
@@ -33,6 +36,8 @@ export interface ServerOptions {
 }
 
 async function main(options: ServerOptions): Promise<void> {
+  // Containers expect the usual umask, whatever the user's shell has.
+  process.umask(0o022)
   killMarked(`${options.cluster}/`)
   const programs = join(options.directory, 'programs')
   rmSync(join(options.directory, 'containers'), { recursive: true, force: true })
@@ -62,6 +67,11 @@ function makeCalls(containers: Containers): Calls {
   return {
     info: () => describeServer(containers),
     pullImage: ({ image, command }) => containers.pull(image as string, command as string[]),
+    readVolumeFile: ({ volume, path }) => readVolumeFile(volume as string, path as string),
+    diskUsage: async (params) => ({
+      containers: await Promise.all((params['containers'] as string[]).map((id) => directoryBytes(containers.get(id).directory))),
+      directories: await Promise.all((params['directories'] as string[]).map(directoryBytes)),
+    }),
     mountMemory: ({ directory, options }) => mountMemory(containers.options.level, directory as string, options as MemoryOptions),
   }
 }
@@ -73,6 +83,7 @@ function describeServer({ options: { level, directory, groups } }: Containers): 
     level: level.name,
     reason: level.reason,
     resizes: groups !== undefined,
+    features: featuresOf(level, groups !== undefined),
     ...describeMachine(directory),
   }
 }
