@@ -137,10 +137,7 @@ t.test('what cannot be is refused, in words that help', async (t) => {
       /kube-apiserver has no flag --anonymus-auth; did you mean --anonymous-auth\?/,
     ],
     [{ kubeApiServer: { 'max-pods': '3' } as never }, /has no flag --max-pods; it is a flag of kubelet/],
-    [
-      { kubeApiServer: { 'etcd-servers': 'x' } as never },
-      /kube-apiserver's --etcd-servers is not supported: the store is built in/,
-    ],
+    [{ kubeApiServer: { 'etcd-servers': 'x' } as never }, /kube-apiserver's --etcd-servers is not supported: the store is built in/],
     [{ kubeApiServer: { 'anonymous-auth': 'maybe' } as never }, /--anonymous-auth is "maybe", it must be true or false/],
     [
       { kubeApiServer: { 'storage-backend': 'etcd2' } as never },
@@ -150,12 +147,12 @@ t.test('what cannot be is refused, in words that help', async (t) => {
     [{ kubeApiServer: { 'request-timeout': '30' } }, /it must be a duration such as/],
     [
       { kubeApiServer: { 'feature-gates': 'CBORServingAndStorage=true' } },
-      /sets CBORServingAndStorage to true, here it is false and cannot be changed/,
+      /sets CBORServingAndStorage to true, but it is fixed at false and cannot be changed/,
     ],
-    [{ kubeApiServer: { 'feature-gates': 'WatchLst=true' } }, /names WatchLst, which is no feature gate; did you mean WatchList\?/],
+    [{ kubeApiServer: { 'feature-gates': 'WatchLst=true' } }, /names WatchLst, which is not a feature gate; did you mean WatchList\?/],
     [
       { kubeApiServer: { 'feature-gates': 'DRADeviceTaintRules=true' } },
-      /sets DRADeviceTaintRules to true, for which --runtime-config has to turn resource.k8s.io\/v1beta2 on/,
+      /sets DRADeviceTaintRules to true, which requires --runtime-config to enable resource.k8s.io\/v1beta2/,
     ],
     [
       { kubeApiServer: { 'runtime-config': 'api/all=true' }, kubeScheduler: { 'feature-gates': 'DRADeviceTaintRules=true' } },
@@ -163,7 +160,7 @@ t.test('what cannot be is refused, in words that help', async (t) => {
     ],
     [
       { kubeApiServer: { 'runtime-config': 'api/all=true', 'feature-gates': 'WorkloadAwarePreemption=true' } },
-      /sets WorkloadAwarePreemption to true, for which it has to set GangScheduling to true as well/,
+      /sets WorkloadAwarePreemption to true, which requires GangScheduling=true/,
     ],
     [{ kubeApiServer: { 'runtime-config': 'v1=false' } }, /turns v1 off, which the cluster requires/],
     [{ kubeApiServer: { 'runtime-config': 'nonsense/v1=true' } }, /names nonsense\/v1, which is not an API version/],

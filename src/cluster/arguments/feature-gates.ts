@@ -1,6 +1,6 @@
 /**
- * The feature gates of Kubernetes 1.36 and what they are by default, which is what is built here. Setting a gate to what it is
- * does no harm; setting it to anything else cannot be done but for a few, and is refused rather than ignored.
+ * The feature gates of Kubernetes 1.36 with their defaults. A gate may be set to its default. Only a few can be changed; changing any
+ * other is an error.
  */
 import { nearest, refuse } from './parse.js'
 
@@ -46,6 +46,32 @@ export const gatesOn: ReadonlySet<string> = words(`
   UnlockWhileProcessingFIFO UserNamespacesSupport VolumeAttributesClass WatchCacheInitializationPostStartHook WatchList
   WatchListClient WinDSR WinOverlay WindowsGracefulNodeShutdown
 `)
+
+/** The gates of gatesOn whose feature Troupe does not have, by reason. docs/reference/pod-fields.md lists them. */
+export const gatesWithoutEffect: Readonly<Record<string, ReadonlySet<string>>> = {
+  'No CPU manager, topology manager, swap or cgroup driver settings': words(`CPUManagerPolicyBetaOptions CPUManagerPolicyOptions
+    CustomCPUCFSQuotaPeriod DisableCPUQuotaWithExclusiveCPUs KubeletCgroupDriverFromCRI NodeSwap TopologyManagerPolicyBetaOptions
+    TopologyManagerPolicyOptions`),
+  'Kubelets have no listener or certificates': words(`ExtendWebSocketsToKubelet KubeletFineGrainedAuthz ReloadKubeletClientCAFile
+    ReloadKubeletServerCertificateFile RotateKubeletServerCertificate`),
+  'No checkpoint, node log, pressure stall or pod resources API': words(`ContainerCheckpoint KubeletPSI NodeLogQuery
+    KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods`),
+  'Images are removed only by `troupe image rm` and `prune`': words('ImageMaximumGCAge KubeletSeparateDiskGC'),
+  'Any pod may use an image that is already in the store': words('KubeletEnsureSecretPulledImages'),
+  'No credential provider, CSI or device plugins': words(`CSIServiceAccountTokenSecrets KubeletServiceAccountTokenForCredentialProviders
+    MutableCSINodeAllocatableCount ResourceHealthStatus ResourceHealthStatusMessage`),
+  'No systemd integration': words('GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority SystemdWatchdog'),
+  'No SELinux labelling': words('SELinuxChangePolicy SELinuxMountReadWriteOncePod'),
+  'No Windows nodes': words('WinDSR WinOverlay WindowsGracefulNodeShutdown'),
+  'No OpenTelemetry export': words('APIServerTracing KubeletTracing'),
+  'No external token signer, egress selector, JWKS metrics or mixed-version proxy': words(`ExternalServiceAccountTokenSigner
+    StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics UnknownVersionInteroperabilityProxy`),
+  "Selects between code paths of upstream's Go implementation":
+    words(`AtomicFIFO BtreeWatchCache ClientsAllowCARotation ClientsAllowTLSCacheGC
+    ContextualLogging DeclarativeValidation DeclarativeValidationBeta DetectCacheInconsistency InOrderInformers InOrderInformersBatchProcess
+    InformerResourceVersion LoggingBetaOptions OpportunisticBatching PLEGOnDemandRelist StorageNamespaceIndex UnlockWhileProcessingFIFO
+    WatchCacheInitializationPostStartHook WatchListClient`),
+}
 
 export const gatesOff: ReadonlySet<string> = words(`
   APIServingWithRoutine AllowDNSOnlyNodeCSR AllowInsecureKubeletCertificateSigningRequests

@@ -1,8 +1,8 @@
 /** What the kubelet's flags and its configuration file say, as src/node/kubelet/config.ts takes it. */
-import { asDuration, asFields, asInteger, asList, asText, asTexts, type Fields, Place, type ReadFile, readDocument } from './document.js'
+import { asFields, asInteger, asList, asText, asTexts, type Fields, Place, type ReadFile, readDocument } from './document.js'
 import { readFeatureGates } from './feature-gates.js'
 import type { KubeletValues } from './kubelet.js'
-import { refuse } from './parse.js'
+import { parseDuration, refuse } from './parse.js'
 
 export interface TaintSettings {
   readonly key: string
@@ -138,9 +138,9 @@ function readPodSettings(file: string, fields: Fields, place: Place): KubeletSet
 function readCrashLoopBackOff(value: unknown, place: Place): KubeletSettings {
   const { maxContainerRestartPeriod: period } = asFields(value, place, ['maxContainerRestartPeriod'])
   if (period === undefined) return {}
-  const maxRestartDelayMs = asDuration(period, place.field('maxContainerRestartPeriod'))
+  const maxRestartDelayMs = parseDuration(String(period)) ?? 0
   if (maxRestartDelayMs < 1000 || maxRestartDelayMs > 300_000)
-    place.field('maxContainerRestartPeriod').fail('it must be between 1s and 300s')
+    place.field('maxContainerRestartPeriod').fail('it must be a duration between 1s and 300s')
   return { maxRestartDelayMs }
 }
 

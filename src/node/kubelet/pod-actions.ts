@@ -98,8 +98,12 @@ function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: 
     masterNamespace: 'default',
     allocatable: { ...parts.node().status?.allocatable, ...state.allocated?.limits },
     volumeFile: readVolumeFile && ((volume, path) => readVolumeFile(places.get(volume)?.hostPath ?? '', path)),
-    // Nearly every pod mounts the root CA, and it hardly ever changes.
-    configMap: (name) => parts.objects.get(configMaps, namespace, name, name === 'kube-root-ca.crt' ? 0 : arrivedAt),
+    async configMap(name) {
+      if (name !== 'kube-root-ca.crt') return parts.objects.get(configMaps, namespace, name, arrivedAt)
+      // Nearly every pod mounts the root CA. It hardly ever changes, and a simulated pod cannot read it.
+      if (parts.config.runtime !== 'sim') return parts.objects.get(configMaps, namespace, name)
+      return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { 'ca.crt': '' } }
+    },
     secret: (name) => parts.objects.get(secrets, namespace, name, arrivedAt),
     claim: (name) => parts.objects.get(persistentVolumeClaims, namespace, name, arrivedAt),
     persistentVolume: (name) => parts.objects.get(persistentVolumes, '', name),

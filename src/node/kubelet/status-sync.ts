@@ -1,13 +1,12 @@
 /**
- * Brings a pod's status to the API: the newest only, one request at a time, until it is there. Patches, not updates, so
- * that conditions of others (readiness gates, the scheduler's) are left alone; bound to the uid, so that a successor of
- * the same name is never touched. What somebody else has changed of it since (the node's controller calls the pods of a
- * silent node not ready) is told again: the kubelet knows better (upstream's status manager, needsReconcile).
+ * Sends a pod's status to the API: only the newest, one request at a time, retried until it arrives. It patches, so that conditions
+ * owned by others are left alone, and names the uid, so that a later pod of the same name is never touched. If someone else changes
+ * the status, as the node controller does for a silent node, it is sent again (upstream's status manager, needsReconcile).
  */
 
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { Pod, PodStatus } from '../../api/types/core-v1.js'
-import { sleep } from '../../base/clock.js'
+import { sleep, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { compareResourceVersions, pods } from '../../client/resources.js'
 import { isConflict, isNotFound, reasonOf } from '../../client/status-error.js'
@@ -19,6 +18,9 @@ export interface StatusSync {
   deleteObject(): Promise<void>
 }
 
+/** A new pod's ContainerCreating status is held back this long, so that a quick start costs one write instead of three. */
+const creatingDelayMs = 500
+
 export function createStatusSync({ context, client }: Pick<KubeletParts, 'context' | 'client'>, pod: () => Pod): StatusSync {
   let wanted: PodStatus | undefined
   let sentText = ''
@@ -26,6 +28,7 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
   let running: Promise<void> | undefined
   /** The pod's resourceVersion when the last status had arrived. */
   let sentVersion = ''
+  let delay: Timer | undefined
 
   /** Whether there is nobody to tell: no pod, or another one of the same name. A conflict alone does not say so. */
   async function isGone(): Promise<boolean> {
@@ -81,13 +84,20 @@ export function createStatusSync({ context, client }: Pick<KubeletParts, 'contex
     }
     running = undefined
   }
+  function flush(): void {
+    delay?.cancel()
+    delay = undefined
+    if (wanted) running ??= send()
+  }
   return {
     push(status) {
       const text = exactJson(status)
       if (text === sentText && (running || !isContradicted(status))) return
       sentText = text
       wanted = status
-      running ??= send()
+      const isCreating = !sent?.startTime && status.containerStatuses?.every(({ state }) => state?.waiting?.reason === 'ContainerCreating')
+      if (isCreating && !running && status.phase === 'Pending') delay ??= context.clock.after(creatingDelayMs, flush)
+      else flush()
     },
     async deleteObject() {
       await running

@@ -94,7 +94,7 @@ async function serveSession(
 async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<never, { readonly bytes: Uint8Array }>): Promise<void> {
   const worker = podOf(parts, params.namespace, params.pod)
   const record = recordOf(worker, params.container)
-  const attempt = logAttempt(record, params)
+  const attempt = logAttempt(record, params, worker.state.initialized)
   const current = attempt === record.restartCount
   const over = () => !current || record.restartCount !== attempt || record.phase === 'exited' || record.phase === 'waiting'
   const since = params.sinceTime
@@ -120,7 +120,7 @@ async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<
 }
 
 /** Which run's log is meant (kubelet_pods.go validateContainerLogStatus). */
-function logAttempt(record: ContainerRecord, { pod, container, previous }: LogsParams): number {
+function logAttempt(record: ContainerRecord, { pod, container, previous }: LogsParams, initialized: boolean): number {
   const hasRun = record.phase === 'running' || record.phase === 'stopping' || record.phase === 'exited'
   if (previous) {
     if (!record.last) throw badRequest(`previous terminated container "${container}" in pod "${pod}" not found`)
@@ -128,7 +128,7 @@ function logAttempt(record: ContainerRecord, { pod, container, previous }: LogsP
   }
   if (hasRun) return record.restartCount
   if (record.last) return Math.max(0, record.restartCount - 1)
-  const reason = record.waiting?.reason ?? 'ContainerCreating'
+  const reason = record.waiting?.reason ?? (initialized ? 'ContainerCreating' : 'PodInitializing')
   if (reason === 'ErrImagePull' || reason === 'ImagePullBackOff')
     throw badRequest(`container "${container}" in pod "${pod}" is waiting to start: trying and failing to pull image`)
   throw badRequest(`container "${container}" in pod "${pod}" is waiting to start: ${reason}`)

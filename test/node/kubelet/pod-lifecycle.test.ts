@@ -349,6 +349,69 @@ t.test('a resize is judged, allocated and given to what runs, by a restart where
   t.match(given(), { cpu: '2', memory: '2Gi' })
 })
 
+const onExit = (action: string, operator: string, ...values: number[]) => ({
+  restartPolicy: 'Never',
+  restartPolicyRules: [{ action, exitCodes: { operator, values } }],
+})
+
+t.test("a container's restart policy and rules override the pod's", async (t) => {
+  const table: [string, Loose, number, string][] = [
+    ['Always', { restartPolicy: 'Never' }, 1, 'Failed'],
+    ['Always', { restartPolicy: 'OnFailure' }, 0, 'Succeeded'],
+    ['Never', { restartPolicy: 'Always' }, 0, 'Running'],
+    ['Never', onExit('Restart', 'In', 5), 5, 'Running'],
+    ['Always', onExit('Restart', 'In', 5), 6, 'Failed'],
+    ['Never', onExit('Restart', 'NotIn', 5), 6, 'Running'],
+    ['Never', onExit('Restart', 'NotIn', 5), 5, 'Failed'],
+  ]
+  for (const [restartPolicy, own, code, phase] of table) {
+    const pod = play({ restartPolicy, containers: [container('a', own)] })
+    pod.ground()
+    pod.run('a')
+    pod.exit('a', code)
+    t.equal(pod.status().phase, phase, `${restartPolicy}, ${JSON.stringify(own)}, exit ${code}`)
+  }
+})
+
+t.test('RestartAllContainers starts over from the first init container', async (t) => {
+  const pod = play({
+    restartPolicy: 'Never',
+    initContainers: [container('i')],
+    containers: [container('a', onExit('RestartAllContainers', 'In', 42)), container('b')],
+  })
+  pod.ground()
+  pod.run('i')
+  pod.exit('i', 0)
+  pod.run('a')
+  pod.run('b')
+  t.match(pod.exit('a', 42), [{ type: 'stop-container', name: 'b', graceMs: 0, runPreStop: false }])
+  t.equal(conditionOf(pod.status(), 'AllContainersRestarting').status, 'True')
+  t.same(names(pod.exit('b', 137)), ['start-container i'])
+  t.equal(pod.status().phase, 'Running')
+  pod.run('i')
+  t.same(names(pod.exit('i', 0)), ['start-container a', 'start-container b'])
+  pod.run('b')
+  t.match(pod.status().containerStatuses[1], { restartCount: 1, lastState: { terminated: { reason: 'RestartingAllContainers' } } })
+  t.equal(conditionOf(pod.status(), 'AllContainersRestarting').status, 'False')
+})
+
+t.test('a postStart hook holds back the next container', async (t) => {
+  const pod = play({ containers: [container('proxy', { lifecycle: { postStart: {} } }), container('app')] })
+  t.same(names(pod.ground()), ['start-container proxy'])
+  t.same(names(pod.run('proxy', true)), [])
+  t.same(names(pod.step({ type: 'hook-done', name: 'proxy', id: 'proxy-1' })), ['start-container app'])
+})
+
+t.test('a new image resets the crash back-off', async (t) => {
+  const pod = play({ containers: [container('a')] })
+  pod.ground()
+  pod.run('a')
+  pod.exit('a', 1)
+  pod.run('a')
+  pod.step({ type: 'spec', pod: { ...pod.state.pod, spec: { containers: [{ name: 'a', image: 'node' }] } } })
+  t.same(names(pod.exit('a', 0)), ['start-container a'])
+})
+
 t.test('QoS classes', async (t) => {
   const of = (...resources: Loose[]) =>
     qosClassOf({ spec: { containers: resources.map((each) => ({ name: 'c', resources: each })) } } as never)
@@ -378,7 +441,10 @@ function wander(random: Random): boolean {
       container(`i${i}`, random.chance(0.4) ? { restartPolicy: 'Always' } : {}),
     ),
     containers: Array.from({ length: random.between(1, 3) }, (_, i) =>
-      container(`c${i}`, random.chance(0.5) ? { livenessProbe: {}, readinessProbe: {} } : {}),
+      container(
+        `c${i}`,
+        random.chance(0.5) ? { livenessProbe: {}, readinessProbe: {} } : random.pick([{}, onExit('RestartAllContainers', 'NotIn', 0)]),
+      ),
     ),
   }
   const pod = play(spec)
