@@ -69,6 +69,8 @@ const loaders = {
     (await import('./storage-version-migrator/controller.js')).storageVersionMigratorController,
 } satisfies Record<string, () => Promise<Controller>>
 
+/** For the simulator, which implements this port. */
+export type { ControllerCrypto } from './framework/crypto.js'
 export type ControllerName = keyof typeof loaders
 
 /** All names, in the order in which they are best started. */

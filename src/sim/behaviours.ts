@@ -17,7 +17,7 @@ import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine }
 import { loadDeviceSelectors, schedulerActor } from '../scheduler/actor.js'
 import { type StorePorts, storeActor } from '../store/actor.js'
 import { createSimCiphers } from './ciphers.js'
-import { createSimCrypto } from './crypto.js'
+import { createSimControllerCrypto, createSimCrypto } from './crypto.js'
 import { createSimDisk, type SimDisk } from './disk.js'
 import type { Casting } from './host.js'
 import { createRaftWindow, type RaftWindow } from './raft-window.js'
@@ -52,6 +52,7 @@ export function createScenery(timeline: Timeline): Scenery {
     return found
   }
   const raft = createRaftWindow()
+  const controllerCrypto = createSimControllerCrypto(timeline.random.fork('controller-crypto'))
   /** A nonce must not come again when an API server does. */
   let servers = 0
   const castings: Readonly<Record<string, (spec: StartSpec) => unknown>> = {
@@ -71,7 +72,7 @@ export function createScenery(timeline: Timeline): Scenery {
     activator: () => ({ behaviour: activatorActor, ports: {} }),
     scheduler: () => ({ behaviour: schedulerActor, ports: {} }),
     // Simulated volumes hold nothing that could be removed.
-    controller: () => ({ behaviour: controllerActor, ports: { removeDirectory: async () => {} } }),
+    controller: () => ({ behaviour: controllerActor, ports: { removeDirectory: async () => {}, crypto: async () => controllerCrypto } }),
     kubelet: () => ({
       behaviour: kubeletActor,
       ports: {

@@ -4,6 +4,10 @@
  */
 import type { Claims, Crypto, TokenKeys } from '../apiserver/ports/crypto.js'
 
+import { derOid, derSequence } from '../base/der.js'
+import type { Random } from '../base/random.js'
+import type { ControllerCrypto } from '../controllers/catalog.js'
+
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
@@ -25,6 +29,18 @@ export function createSimCrypto({ signing }: TokenKeys): Crypto {
     publicKeys: async () => [],
     sha512: (text) => digest(text, 128).toUpperCase(),
     sameSecret: (a, b) => a === b,
+  }
+}
+
+/** The controllers' port. It accepts every signature, and its own signatures verify nowhere. */
+export function createSimControllerCrypto(random: Random): ControllerCrypto {
+  const hash = (text: string) => encoder.encode(digest(text, 32))
+  return {
+    verify: () => true,
+    signer: (key) => ({ algorithm: derSequence(derOid('1.2.840.10045.4.3.2')), sign: (data) => hash(`${key}/${data.join()}`) }),
+    digest: hash,
+    authenticate: (secret, text) => hash(`${secret}/${text}`),
+    random: (length) => Uint8Array.from({ length }, () => random.below(256)),
   }
 }
 

@@ -184,7 +184,8 @@ t.test('two autoscalers of the same pods stop scaling until one is deleted', asy
   await playWorkload({ controllers: ['horizontal-pod-autoscaler-controller', 'replicaset-controller'] }, async (hand) => {
     const reasonIs = (reason) => hand.until(reason, async () => (await conditions(hand))['ScalingActive'] === reason)
     await target(hand)
-    for (const name of ['other', 'web']) await hand.client.create(horizontalPodAutoscalers, { ...autoscaler(byCpu), metadata: { name, namespace } })
+    for (const name of ['other', 'web'])
+      await hand.client.create(horizontalPodAutoscalers, { ...autoscaler(byCpu), metadata: { name, namespace } })
     await reasonIs('AmbiguousSelector')
     await hand.client.delete(horizontalPodAutoscalers, 'other', { namespace })
     await reasonIs('FailedGetResourceMetric')

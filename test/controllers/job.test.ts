@@ -286,7 +286,7 @@ t.test('suspending takes the pods away, resuming brings them back', async (t) =>
   put(false)
   await world.until('3 pods again', () => world.api.all('pods').length === 3)
   await world.run(1000)
-t.ok(stored(world).status.startTime)
+  t.ok(stored(world).status.startTime)
   world.stop()
 })
 

@@ -1,5 +1,5 @@
 /** Endpoints and EndpointSlices: plans as tables and properties, then both controllers on an API. */
-import { assignTopologyHints } from '../../src/controllers/endpointslice/topology-hints.js'
+
 import t from 'tap'
 import type { Pod, Service } from '../../src/api/types/core-v1.js'
 import type { EndpointSlice } from '../../src/api/types/discovery-v1.js'
@@ -8,6 +8,7 @@ import { endpointsController } from '../../src/controllers/endpoints/controller.
 import { planEndpoints } from '../../src/controllers/endpoints/reconcile.js'
 import { endpointSliceController } from '../../src/controllers/endpointslice/controller.js'
 import { planSlices } from '../../src/controllers/endpointslice/reconcile.js'
+import { assignTopologyHints } from '../../src/controllers/endpointslice/topology-hints.js'
 import { createWorld, readyPod, writePod } from '../support/controller-world.js'
 import type { Loose } from '../support/memory-api.js'
 
@@ -161,7 +162,7 @@ t.test('both controllers follow pods and services', async (t) => {
   world.start(endpointsController)
   world.start(endpointSliceController)
   world.api.put('nodes', node())
-world.api.put('services', service())
+  world.api.put('services', service())
   const created = world.api.put('pods', { ...pod(1), status: undefined })
   writePod(world.api, { ...readyPod(created, world.clock.now()), status: pod(1).status })
   const slices = () => world.api.all('endpointslices.discovery.k8s.io')

@@ -71,7 +71,7 @@ export function readSchedulerConfiguration(
     place.field('clientConnection').fail('not supported: the scheduler reaches the API server through actor messages')
   if (!extenders?.configs.length) return { ...numbers, ...(profiles.length > 0 ? { profiles } : {}) }
   const groupGate = gatesOn.find((gate) => gate === 'GangScheduling' || gate === 'TopologyAwareWorkloadScheduling')
-if (groupGate) place.field('extenders').fail(`cannot be combined with the ${groupGate} feature gate`)
+  if (groupGate) place.field('extenders').fail(`cannot be combined with the ${groupGate} feature gate`)
   const all = profiles.length > 0 ? profiles : [defaultProfile]
   return { ...numbers, extenders: extenders.configs, profiles: all.map((one) => ignoring(extenders.ignoredResources, one)) }
 }

@@ -1,7 +1,7 @@
 /**
  * Service-account tokens in Secrets that were made by themselves and that nobody has used for a year: first they are
  * marked as invalid, and after another year they go (pkg/controller/serviceaccount/legacy_serviceaccount_token_cleaner.go).
- * Looked at once a day, and nothing is kept in between.
+ * It sweeps at start and then once a day, and caches nothing.
  */
 import { invalidSinceLabel, lastUsedLabel, trackingConfigMap } from '../../api/meta/secret-tokens.js'
 import type { Pod, Secret, ServiceAccount } from '../../api/types/core-v1.js'
@@ -18,7 +18,7 @@ export const legacyTokenCleanerController: Controller = {
   name: 'legacy-serviceaccount-token-cleaner-controller',
   workers: 1,
   start(kit) {
-    kit.queue.addAfter(sweep, dayMs)
+    kit.queue.add(sweep)
     const unusedMs = kit.settings.legacyTokenUnusedMs ?? unusedUsualMs
     return async () => {
       if ((await trackedForMs(kit)) >= unusedMs) await clean(kit, unusedMs)

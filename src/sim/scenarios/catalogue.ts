@@ -1,5 +1,7 @@
 /** The scenarios that `troupe sim` knows by name. */
+
 import { CodedError } from '../../base/errors.js'
+import { controllers } from './controllers.js'
 import { crashes } from './crashes.js'
 import { election } from './election.js'
 import { race } from './race.js'
@@ -9,7 +11,7 @@ import { storm } from './storm.js'
 import { tour } from './tour.js'
 
 /** In the order in which they are listed; the first is the default. */
-export const scenarios: readonly Scenario[] = [crashes, storm, store, election, race, tour]
+export const scenarios: readonly Scenario[] = [crashes, storm, store, election, race, tour, controllers]
 
 /** Throws CodedError 'InvalidOption' for a name there is not. */
 export function scenarioOf(name: string): Scenario {

@@ -40,7 +40,7 @@ export interface Scenario {
   readonly nodes?: number
   readonly replicas?: number
   /** What the seed draws of the world itself, or the scenario wants of it: how many nodes and replicas, and settings of these. */
-  readonly world?: (seed: string) => Pick<SimulateOptions, 'nodes' | 'replicas' | 'store'>
+  readonly world?: (seed: string) => Pick<SimulateOptions, 'nodes' | 'replicas' | 'store' | 'components'>
   /** Actors that it brings with it; made anew for each run. */
   readonly own?: () => readonly OwnActor[]
   /** Whether it carries out any plan that it is given, and tells its end: what directed exploration asks for. */

@@ -1,0 +1,46 @@
+/** Gives every controller work while faults are injected, and checks each result and all invariants. */
+import type { ComponentSettings } from '../../cluster/options.js'
+import { clusterTasks } from './controllers/cluster.js'
+import { authority, credentialTasks } from './controllers/credentials.js'
+import { storageTasks } from './controllers/storage.js'
+import { User } from './controllers/user.js'
+import { workloadTasks } from './controllers/workloads.js'
+import { playJudged } from './judged.js'
+import type { Scenario } from './scenario.js'
+
+const tasks = [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks]
+
+/** Serves the optional APIs, which starts their controllers. */
+function components(): ComponentSettings {
+  const ca = authority()
+  return {
+    apiServer: { apisOn: ['certificates.k8s.io/v1beta1', 'scheduling.k8s.io/v1alpha2', 'storagemigration.k8s.io/v1beta1'] },
+    hasScheduler: true,
+    hasKubelets: true,
+    hasProxies: false,
+    hasDns: false,
+    controllersOff: [],
+    controllerSettings: { rootCa: ca.certificate, legacyTokenUnusedMs: 1000 },
+    signing: { all: ca },
+    workers: {},
+    scheduler: {},
+    kubelet: {},
+  }
+}
+
+export const controllers: Scenario = {
+  name: 'controllers',
+  description: 'gives every controller work under random faults; checks each result and the Kubernetes invariants',
+  cast: 'cluster',
+  // One store replica keeps a seed cheap. The store and storm scenarios cover replication.
+  world: () => ({ nodes: 2, replicas: 1, components: components() }),
+  play: (hand, options) =>
+    playJudged(hand, options, {
+      faultsMs: 6000,
+      workload: false,
+      async work() {
+        const user = new User(hand)
+        await Promise.all(tasks.map((task) => user.pause(3000).then(() => task(user))))
+      },
+    }),
+}

@@ -1,0 +1,50 @@
+/** Tasks for the volume and device controllers. */
+import * as api from '../../../client/resources.js'
+import { template, type User } from './user.js'
+
+const requesting = (storage: string) => ({ resources: { requests: { storage } } })
+
+async function ephemeralVolume(user: User): Promise<void> {
+  await user.create(api.storageClasses, 'growing', {
+    provisioner: 'kubernetes.io/host-path',
+    volumeBindingMode: 'WaitForFirstConsumer',
+    allowVolumeExpansion: true,
+  })
+  const spec = { storageClassName: 'growing', accessModes: ['ReadWriteOncePod'], ...requesting('1Gi') }
+  await user.create(api.pods, 'scratch', {
+    spec: template('scratch', { volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate: { spec } } }] }).spec,
+  })
+  await user.expect(api.pods, 'scratch', 'is scheduled', (pod) => pod.spec?.nodeName)
+  await user.patch(api.persistentVolumeClaims, 'scratch-data', { spec: requesting('2Gi') })
+  await user.expect(api.persistentVolumeClaims, 'scratch-data', 'is expanded', ({ status }) => status?.capacity?.['storage'] === '2Gi')
+  await user.delete(api.pods, 'scratch')
+  await user.expectGone(api.persistentVolumeClaims, 'scratch-data')
+  await user.expectList(api.persistentVolumes, '', 'none left', ({ length }) => length === 0)
+}
+
+async function attributesClass(user: User): Promise<void> {
+  await user.create(api.volumeAttributesClasses, 'fast', { driverName: 'disk.example.com', parameters: { iops: '100' } })
+  await user.expect(api.volumeAttributesClasses, 'fast', 'is protected', ({ metadata }) => metadata.finalizers?.length)
+  await user.delete(api.volumeAttributesClasses, 'fast')
+  await user.expectGone(api.volumeAttributesClasses, 'fast')
+}
+
+async function taintedDevice(user: User): Promise<void> {
+  const pool = { name: 'shared', generation: 1, resourceSliceCount: 1 }
+  await user.create(api.deviceClasses, 'gpu', { spec: {} })
+  await user.create(api.resourceSlices, 'gpus', { spec: { driver: 'gpu.example.com', allNodes: true, pool, devices: [{ name: 'gpu-0' }] } })
+  await user.create(api.resourceClaimTemplates, 'gpu', {
+    spec: { spec: { devices: { requests: [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }] } } },
+  })
+  await user.create(api.pods, 'trainer', {
+    spec: template('trainer', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] }).spec,
+  })
+  await user.expect(api.pods, 'trainer', 'is scheduled', ({ spec }) => spec?.nodeName)
+  await user.patch(api.resourceSlices, 'gpus', {
+    spec: { devices: [{ name: 'gpu-0', taints: [{ key: 'example.com/broken', effect: 'NoExecute' }] }] },
+  })
+  await user.expectGone(api.pods, 'trainer')
+  await user.expectList(api.resourceClaims, '', 'none left', ({ length }) => length === 0)
+}
+
+export const storageTasks = [ephemeralVolume, attributesClass, taintedDevice]

@@ -1,0 +1,29 @@
+/** The `controllers` scenario covers the whole catalogue. A new controller fails here until the scenario gives it work. */
+import { setMaxListeners } from 'node:events'
+import t from 'tap'
+import { controllerNames } from '../../src/controllers/catalog.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { listen } from '../../src/sim/listen.js'
+import { playScenario } from '../../src/sim/play.js'
+import { controllers } from '../../src/sim/scenarios/controllers.js'
+
+setMaxListeners(0)
+
+t.test('every controller writes, and the run replays', { timeout: 300_000 }, async (t) => {
+  const writers = new Set()
+  const observer = listen({
+    message({ actor, direction, envelope }) {
+      if (direction !== 'sent' || envelope.type !== 'call') return
+      const { method = 'GET', path = '' } = envelope.params ?? {}
+      if (method !== 'GET' && !/\/events\b|reviews\b/.test(path)) writers.add(actor.name)
+    },
+  })
+  const run = async () => (await playScenario({ scenario: controllers, seed: '1', observer }, { turn: nextTurn })).result
+  const { message, hash } = await run()
+  t.equal(message, '')
+  t.strictSame(
+    controllerNames.filter((name) => !writers.has(name)),
+    [],
+  )
+  t.equal((await run()).hash, hash)
+})
