@@ -8,7 +8,7 @@ export function addSim(program: Command, run: Run): void {
     .description('Run a deterministic simulation of a cluster in virtual time')
     .option('--seed <seed>', 'Random seed; the same seed replays the same run', '1')
     .option('--seeds <n>', 'Run this many consecutive seeds, starting at --seed, on all cores', integer)
-    .option('--scenario <name>', 'Built-in scenario: crashes, storm, store, election, race or tour (default: crashes)')
+    .option('--scenario <name>', 'Built-in scenario: crashes, storm, store, election, race, tour or controllers (default: crashes)')
     .option('--scenario-file <file>', 'JavaScript module that exports your own scenario')
     .option(
       '--strategy <name>',

@@ -183,7 +183,7 @@ async function resolveCollision(kit: ControllerKit, caches: Caches, deployment: 
     templateKey(found.spec?.template) === templateKey(replicaSet.spec?.template)
   ) {
     kit.writes.wrote(keyOf(deployment), caches.replicaSets, found)
-    throw tryAgain(`replica set "${name}" was there already`)
+    throw tryAgain(`replica set "${name}" already exists`)
   }
   const collisionCount = (deployment.status?.collisionCount ?? 0) + 1
   await report(kit, caches, deployment, { actions: [], status: { ...deployment.status, collisionCount } })

@@ -3,6 +3,7 @@
  * keeps the graph of owners, and deletes what has lost all its owners. Before it acts it looks at the object and its
  * owners on the server: the graph says where to look, never what to do.
  */
+
 import type { OwnerReference } from '../../api/types/meta-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -12,6 +13,7 @@ import type { ApiObject } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
 import { tryAgain } from '../framework/dependents.js'
+import { pace } from '../framework/pace.js'
 import { mutated } from '../mutants.js'
 import {
   type Attention,
@@ -21,6 +23,7 @@ import {
   type Graph,
   type GraphNode,
   type Identity,
+  identityKey,
   orphanFinalizer,
 } from './graph.js'
 import { judge, type OwnerState } from './judge.js'
@@ -33,7 +36,7 @@ const announcedAfterMs = 500
 /** Milliseconds after which resources that cannot be listed are no longer waited for. */
 const syncTimeoutMs = 30_000
 const syncRetryMs = 50
-/** uids of owners known to be gone; the oldest are forgotten first (upstream: 500). */
+/** Owners known to be absent, by identityKey: an invalid reference must say nothing about the real holder of its uid; the oldest are forgotten first (upstream: 500). */
 const absentOwnersMax = 2000
 
 /** Resources without owners or dependents that change all the time. */
@@ -122,7 +125,8 @@ function startMonitor(kit: ControllerKit, state: State, resource: DiscoveredReso
     add: observe,
     update: (_old, object) => observe(object),
     delete({ metadata }) {
-      remember(state.absent, metadata.uid ?? '')
+      const node = state.graph.get(metadata.uid ?? '')
+      if (node?.dependents.size) remember(state.absent, identityKey(node.identity))
       enqueue(kit, state.graph.remove(metadata.uid ?? ''))
       if (isAnnouncing) state.announced()
     },
@@ -187,16 +191,25 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
   if (!node || (node.deleting && !node.deletingDependents)) return undefined
   const resource = resourceOf(state, node.identity)
   if (!resource) return { againAfterMs: discoveryPeriodMs }
-  const live = resource.namespaced && node.identity.namespace === '' ? undefined : await look(kit, resource, node.identity)
+  const { identity } = node
+  const live = resource.namespaced && identity.namespace === '' ? undefined : await look(kit, resource, identity)
   if (!live) {
-    remember(state.absent, uid)
-    enqueue(kit, state.graph.remove(uid))
+    // During the lookup a watch may have shown the object under its real identity.
+    if (identityKey(node.identity) === identityKey(identity)) enqueue(kit, state.graph.remove(uid))
     return undefined
   }
   if (node.virtual) return undefined
   if (node.deletingDependents) return waitForDependents(kit, resource, node, live)
   const owners: [OwnerReference, OwnerState][] = []
-  for (const owner of live.metadata.ownerReferences ?? []) owners.push([owner, await stateOf(kit, state, owner, node.identity.namespace)])
+  for (const owner of live.metadata.ownerReferences ?? []) {
+    const isUnresolvable = identity.namespace === '' && resourceOf(state, owner)?.namespaced
+    const holder = state.graph.get(owner.uid)
+    const isElsewhere = holder && !holder.virtual && ![identity.namespace, ''].includes(holder.identity.namespace)
+    if (isUnresolvable || isElsewhere) reportInvalidNamespace(kit, identity, owner)
+    // A cluster-scoped object with a namespaced owner is never collected.
+    if (isUnresolvable) return undefined
+    owners.push([owner, await stateOf(kit, state, owner, node.identity.namespace)])
+  }
   const verdict = judge(live, owners, {
     count: node.dependents.size,
     someWaiting: [...node.dependents].some(({ deletingDependents }) => deletingDependents),
@@ -232,15 +245,25 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
   }
 }
 
+function reportInvalidNamespace({ events }: ControllerKit, dependent: Identity, { apiVersion, kind, name, uid }: OwnerReference): void {
+  const { namespace, ...clusterScoped } = dependent
+  const owner = `[${apiVersion}/${kind}, namespace: ${namespace}, name: ${name}, uid: ${uid}]`
+  events.event(
+    namespace ? dependent : clusterScoped,
+    'Warning',
+    'OwnerRefInvalidNamespace',
+    `ownerRef ${owner} does not exist in namespace "${namespace}"`,
+  )
+}
+
 async function stateOf(kit: ControllerKit, state: State, owner: OwnerReference, namespace: string): Promise<OwnerState> {
-  if (state.absent.has(owner.uid)) return 'dangling'
+  if ([namespace, ''].some((where) => state.absent.has(identityKey({ ...owner, namespace: where })))) return 'dangling'
   const resource = resourceOf(state, owner)
   // A kind nobody serves now may be served again: nothing is concluded from it.
   if (!resource) throw tryAgain(`no resource serves ${owner.kind} of ${owner.apiVersion}`)
-  // What is in no namespace cannot be owned by what is in one.
-  const live = resource.namespaced && namespace === '' ? undefined : await look(kit, resource, { ...owner, namespace })
+  const live = await look(kit, resource, { ...owner, namespace })
   if (!live) {
-    remember(state.absent, owner.uid)
+    remember(state.absent, identityKey({ ...owner, namespace }))
     return 'dangling'
   }
   return live.metadata.deletionTimestamp && live.metadata.finalizers?.includes(foregroundFinalizer) ? 'waiting' : 'solid'
@@ -250,7 +273,8 @@ async function stateOf(kit: ControllerKit, state: State, owner: OwnerReference, 
 async function waitForDependents(kit: ControllerKit, resource: DiscoveredResource, node: GraphNode, live: ApiObject): Promise<undefined> {
   const blocking = blockingDependents(node)
   if (blocking.length === 0) await removeFinalizer(kit, resource, live, foregroundFinalizer)
-  for (const { identity, deletingDependents } of blocking) if (!deletingDependents) kit.queue.add(`delete ${identity.uid}`)
+  for (const { identity, deleting } of blocking) if (!deleting) kit.queue.add(`delete ${identity.uid}`)
+  await pace(kit, blocking.length)
   return undefined
 }
 

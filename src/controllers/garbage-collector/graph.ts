@@ -30,6 +30,8 @@ export interface GraphNode {
   owners: readonly OwnerReference[]
   readonly dependents: Set<GraphNode>
   virtual: boolean
+  /** A virtual node that was deleted, or was looked up and not found. */
+  missing?: boolean
   deleting: boolean
   deletingDependents: boolean
 }
@@ -69,7 +71,9 @@ export function createGraph(): Graph {
         }
         nodes.set(uid, owner)
         attention.push({ type: 'delete', uid })
-      }
+      } else if (owner.missing || !sameObject({ apiVersion, kind, name, uid, namespace: node.identity.namespace }, owner.identity))
+        // No event of the owner will lead to this dependent: the owner is gone already, or is not where the reference points.
+        attention.push({ type: 'delete', uid: node.identity.uid })
       owner.dependents.add(node)
     }
     return attention
@@ -105,6 +109,7 @@ export function createGraph(): Graph {
       if (known?.virtual && !sameObject(known.identity, identity))
         for (const { identity: dependent } of known.dependents) attention.push({ type: 'delete', uid: dependent.uid })
       node.virtual = false
+      node.missing = false
       node.identity = identity
       const removed = node.owners.filter((one) => !owners.some(({ uid: other }) => other === one.uid))
       const added = owners.filter((one) => !node.owners.some(({ uid: other }) => other === one.uid))
@@ -128,7 +133,7 @@ export function createGraph(): Graph {
       for (const { uid: owner } of node.owners) if (nodes.get(owner)?.deletingDependents) attention.push({ type: 'delete', uid: owner })
       for (const dependent of node.dependents) attention.push({ type: 'delete', uid: dependent.identity.uid })
       if (node.dependents.size === 0) nodes.delete(uid)
-      else Object.assign(node, { virtual: true, owners: [], deleting: false, deletingDependents: false })
+      else Object.assign(node, { virtual: true, missing: true, owners: [], deleting: false, deletingDependents: false })
       return attention
     },
   }
@@ -151,6 +156,11 @@ export function blockingDependents(node: GraphNode): GraphNode[] {
   return [...node.dependents].filter(({ owners }) =>
     owners.some(({ uid, blockOwnerDeletion }) => uid === node.identity.uid && blockOwnerDeletion === true),
   )
+}
+
+/** A key of every field that a reference to the object must get right. */
+export function identityKey({ apiVersion, kind, namespace, name, uid }: Identity): string {
+  return `${apiVersion} ${kind} ${namespace} ${name} ${uid}`
 }
 
 function sameObject(a: Identity, b: Identity): boolean {

@@ -68,9 +68,10 @@ async function empty({ client }: ControllerKit, namespace: string): Promise<Empt
     try {
       const before = await client.list(resource, { namespace, metadataOnly: true })
       if (before.items.length === 0) return
-      if (resource.verbs.includes('deletecollection')) await client.deleteCollection(resource, options)
-      else for (const { metadata } of before.items) await client.delete(resource, metadata.name, options).catch(ignoreNotFound)
-      const { items } = await client.list(resource, { namespace, metadataOnly: true })
+      const pending = before.items.filter(({ metadata }) => !metadata.deletionTimestamp)
+      if (pending.length > 0 && resource.verbs.includes('deletecollection')) await client.deleteCollection(resource, options)
+      else for (const { metadata } of pending) await client.delete(resource, metadata.name, options).catch(ignoreNotFound)
+      const { items } = pending.length === 0 ? before : await client.list(resource, { namespace, metadataOnly: true })
       if (items.length > 0) remaining.set(`${resource.resource}.${resource.group}`, items.length)
       for (const name of items.flatMap(({ metadata }) => metadata.finalizers ?? [])) finalizers.set(name, (finalizers.get(name) ?? 0) + 1)
     } catch (error) {

@@ -1,11 +1,12 @@
 /** What becomes of a volume (pkg/controller/volume/persistentvolume syncVolume, reclaimVolume). */
+
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
 import { hasModeMismatch } from '../../api/volumes/matching.js'
 import { messageOf } from '../../base/errors.js'
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { deleteDependent } from '../framework/dependents.js'
-import { removeFinalizer } from '../framework/finalizers.js'
+import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
 import { type Binder, setVolumePhase, unbind } from './binding.js'
 import { deletionFinalizer, hostPathProvisioner, provisionedByAnnotation } from './provision.js'
 
@@ -15,6 +16,10 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
   // After a change from Delete to Retain nothing else would remove the finalizer. The write queues the volume again.
   if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' && volume.metadata.finalizers?.includes(deletionFinalizer))
     return void (await removeFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
+  const isOurs = volume.metadata.annotations?.[provisionedByAnnotation] === hostPathProvisioner && volume.status?.phase === 'Bound'
+  const isUnguarded = !volume.metadata.deletionTimestamp && !volume.metadata.finalizers?.includes(deletionFinalizer)
+  if (isOurs && isUnguarded && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
+    return void (await addFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
   if (!claimRef?.uid) return void (await setVolumePhase(binder, key, volume, 'Available'))
   const claim = await claimOf(binder, volume)
   if (!claim) return release(binder, key, volume)

@@ -3,7 +3,7 @@
  * their account (pkg/controller/serviceaccount/tokens_controller.go). It holds no signing key: it asks the API server
  * for a token bound to the Secret, so that the token dies with the Secret, with the longest life that can be asked for.
  */
-import type { Secret } from '../../api/types/core-v1.js'
+import type { Secret, ServiceAccount } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
 import { configMaps, keyOf, resourceType, secrets as secretsResource, serviceAccounts } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
@@ -37,6 +37,9 @@ export const serviceAccountTokenController: Controller = {
       select: { fieldSelector: `type=${tokenType}` },
       indexes: { account: ({ metadata }) => [`${metadata.namespace}/${metadata.annotations?.[accountAnnotation]}`] },
     })
+    /** Deleted Secrets that their account may still list. */
+    const deleted = new Map<string, Secret>()
+    secrets.addHandler({ delete: (secret) => void deleted.set(keyOf(secret), secret) })
     secrets.addHandler(enqueueSelf(kit.queue))
     const enqueueSecrets = (account: ApiObject) => {
       for (const secret of secrets.cache.byIndex('account', keyOf(account))) kit.queue.add(keyOf(secret))
@@ -46,6 +49,9 @@ export const serviceAccountTokenController: Controller = {
 
     return async (key) => {
       const secret = secrets.cache.get(key)
+      const former = deleted.get(key)
+      if (former && !secret) await removeReference(kit, former)
+      deleted.delete(key)
       const name = secret?.metadata.annotations?.[accountAnnotation]
       if (!secret || secret.type !== tokenType || !name || secret.metadata.deletionTimestamp) {
         if (!secret) kit.writes.forget(key)
@@ -53,7 +59,8 @@ export const serviceAccountTokenController: Controller = {
       }
       const { namespace = '' } = secret.metadata
       const noted = secret.metadata.annotations?.[accountUidAnnotation]
-      const account = accounts.cache.get(`${namespace}/${name}`) ?? (await findAccount(kit, namespace, name))
+      const cached = accounts.cache.get(`${namespace}/${name}`)
+      const account = cached && (!noted || noted === cached.metadata.uid) ? cached : await findAccount(kit, namespace, name)
       if (!account || (noted && noted !== account.metadata.uid)) {
         await deleteDependent(kit, key, secrets, secret)
         return undefined
@@ -73,13 +80,20 @@ export const serviceAccountTokenController: Controller = {
 }
 
 /** The account past the cache: an account that is merely new must not cost its Secret. */
-async function findAccount({ client }: ControllerKit, namespace: string, name: string): Promise<ApiObject | undefined> {
+async function findAccount({ client }: ControllerKit, namespace: string, name: string): Promise<ServiceAccount | undefined> {
   try {
     return await client.get(serviceAccounts, name, { namespace })
   } catch (error) {
     if (isNotFound(error)) return undefined
     throw error
   }
+}
+
+async function removeReference(kit: ControllerKit, { metadata: { name, namespace = '', annotations = {} } }: Secret): Promise<void> {
+  const account = await findAccount(kit, namespace, annotations[accountAnnotation] ?? '')
+  const uid = annotations[accountUidAnnotation]
+  if (!account?.secrets?.some((one) => one.name === name) || (uid && uid !== account.metadata.uid)) return
+  await kit.client.update(serviceAccounts, { ...account, secrets: account.secrets.filter((one) => one.name !== name) })
 }
 
 async function findCa({ client }: ControllerKit, namespace: string): Promise<string | undefined> {
