@@ -44,7 +44,7 @@ export function failureCountOf({ metadata }: Pod, annotation = failureCountAnnot
 
 /** Pods are replaced when they have failed, not already when they are being deleted. */
 export function replacesOnlyFailed({ spec }: Job): boolean {
-  return spec?.podReplacementPolicy === 'Failed'
+  return spec?.podReplacementPolicy === 'Failed' || spec?.podFailurePolicy !== undefined
 }
 
 /** Failed; or on its way out without having succeeded, unless the job waits for the end of such pods. */
