@@ -238,7 +238,7 @@ function resourceSettings(
     bootstrapObjects: [
       ...bootstrapPolicy([...(config.apisOn ?? []), ...(config.gatesOn ?? [])]),
       ...(config.nameServer ? dnsPolicy() : []),
-      ...(config.podNetwork ? podNetworkPolicy() : []),
+      ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
       ...flowControlObjects,
       ...(config.providesVolumes ? [defaultStorageClass] : []),
     ],

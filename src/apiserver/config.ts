@@ -1,4 +1,5 @@
 /** The settings of an API server: plain data, as they travel from the supervisor to its thread. */
+import type { PodRoute } from '../node/network/protocol.js'
 import type { ApiServerMutant } from './mutants.js'
 import type { ApiServerSettings } from './protocol.js'
 
@@ -18,8 +19,8 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly serviceAccountKey: string
   /** Default 10.96.0.0/16. */
   readonly serviceCidr?: string
-  /** Set where the host cannot reach pods directly: connections to these ranges go through the socket. */
-  readonly podNetwork?: { readonly socket: string; readonly ranges: readonly string[] }
+  /** Set where the host cannot reach pods directly. */
+  readonly podNetwork?: PodRoute
   /** Where the cluster's DNS listens: the Service kube-system/kube-dns leads there. Absent: there is none. */
   readonly nameServer?: { readonly ip: string; readonly port: number }
   /** Whether the cluster makes volumes for claims: then it has a StorageClass for them. Default false. */

@@ -22,8 +22,8 @@ import { readArgumentFile, servingPairIn } from './drivers/argument-files.js'
 import { type DataDir, openDataDir, writeWhole } from './drivers/data-dir.js'
 import { openEtcd } from './drivers/etcd.js'
 import { openExternalEtcd } from './drivers/external-etcd.js'
-import { claimLoopback, type LoopbackShare } from './drivers/loopback.js'
-import { placeNameServer } from './drivers/network.js'
+import type { LoopbackShare } from './drivers/loopback.js'
+import { placeNameServer, planAddresses } from './drivers/network.js'
 import { keptFrontProxy, keptPki } from './drivers/pki-folders.js'
 import { probePort, probePorts } from './drivers/port.js'
 import { exitCode, httpStatus } from './drivers/probes.js'
@@ -32,7 +32,7 @@ import { entryOf } from './entries.js'
 import { createEventStream } from './event-stream.js'
 import { renderKubeconfig } from './kubeconfig.js'
 import { watchForLoss } from './lost-store.js'
-import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents, withLoopbackShare } from './options.js'
+import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './options.js'
 import type { ClusterPki, EtcdAccess, PkiRequest } from './pki.js'
 import { sparesOf, withPlacement } from './placement.js'
 import { podNetworkConfig, withPodNetwork } from './pod-network.js'
@@ -123,7 +123,7 @@ export async function createCluster(options: ClusterOptions = {}, onProgress: (p
 async function withArguments(settings: ClusterSettings, options: ClusterOptions): Promise<ClusterSettings> {
   if (!saysComponents(options)) return settings
   const { componentSettings } = await import('./arguments/settings.js')
-  const around = { read: readArgumentFile, simulated: settings.runtime === 'sim', controllers: controllerNames }
+  const around = { read: readArgumentFile, simulated: settings.runtime !== 'process', controllers: controllerNames }
   return withComponents(settings, componentSettings(options, around))
 }
 
@@ -176,7 +176,7 @@ class Run {
     const dataDir = await openDataDir(this.#options.dataDir)
     this.#dataDir = dataDir
     this.#progress({ step: 'directory', done: 1, of: 1 })
-    await this.#claimAddresses(dataDir)
+    this.#settings = await planAddresses(this.#settings, dataDir, (share) => (this.#loopback = share))
     this.#stopping.signal.throwIfAborted()
     const [pki, port] = await Promise.all([this.#pki(dataDir), this.#port(dataDir)])
     this.#stopping.signal.throwIfAborted()
@@ -250,20 +250,6 @@ class Run {
     if (this.#options.chaos) await this.#chaosOf().install()
     if (this.#options.backup)
       this.#backups = startBackups(clock, this.#store, this.#options.backup, (message) => this.#backupFailed(message))
-  }
-
-  /** Pods, nodes and Services of the process runtime live on this machine's loopback, beside those of other clusters. */
-  async #claimAddresses(dataDir: DataDir): Promise<void> {
-    if (this.#settings.runtime === 'sim') return
-    if (this.#settings.runtime !== 'process') {
-      this.#settings = withPodNetwork(this.#settings)
-      return
-    }
-    const state = await dataDir.readState()
-    const known = state['loopback']
-    this.#loopback = await claimLoopback(typeof known === 'number' ? known : undefined)
-    this.#settings = withLoopbackShare(this.#settings, this.#loopback.number)
-    await dataDir.writeState({ ...state, loopback: this.#loopback.number })
   }
 
   #pkiRequest(): PkiRequest {

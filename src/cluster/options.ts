@@ -104,6 +104,8 @@ export interface ClusterSettings {
   /** In place of the replicas, of which there is then one by name. */
   readonly externalEtcd?: ExternalEtcd
   readonly serviceCidr: string
+  /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
+  readonly portMap?: string
   readonly heartbeatMs: number
   readonly electionMs: number
   /** What was said in the words of upstream's components (arguments/settings.ts); absent: nothing. */
@@ -117,6 +119,12 @@ export interface ComponentSettings {
   readonly host?: string
   readonly port?: number
   readonly serviceCidr?: string
+  /** --allocate-node-cidrs, --cluster-cidr and --node-cidr-mask-size. */
+  readonly podRanges?: {
+    readonly allocate: boolean | undefined
+    readonly clusterCidr: string | undefined
+    readonly maskSize: number | undefined
+  }
   /** Where the serving certificate is taken from or written to. */
   readonly certDir?: string
   /** PEM of further CAs whose client certificates are users. */

@@ -1,10 +1,11 @@
 /** The address plan of a cluster on the oci runtime, and each component's part of it. These addresses exist only in the cluster's namespaces. */
+import { type Cidr, cidrContains, formatIp, parseCidr } from '../api/validation/ip.js'
+import { CodedError } from '../base/errors.js'
 import { networkSocketOf, type PodNetworkConfig } from '../node/network/protocol.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 
-export const nodeCidr = '172.30.0.0/24'
-export const clusterCidrDefault = '10.244.0.0/16'
+const nodeCidr = '172.30.0.0/24'
 const gateway = '172.30.0.1'
 
 /** The part of the topology's Surroundings that the network depends on. */
@@ -15,17 +16,58 @@ interface Endpoints {
   readonly nameServer?: NameServer
 }
 
-/** The addresses of the node with this number, from 1. Range 0 holds the DNS endpoint. */
-export function podNetworkNode(number: number): Pick<NodeSettings, 'ip' | 'podCidr'> {
-  return { ip: `172.30.0.${number + 1}`, podCidr: `10.244.${number}.0/24` }
+export function podRangesOf({ components, runtime }: ClusterSettings): { allocate: boolean; clusterCidr: string; maskSize: number } {
+  const { allocate = runtime === 'oci', clusterCidr = '10.244.0.0/16', maskSize = 24 } = components?.podRanges ?? {}
+  return { allocate, clusterCidr, maskSize }
 }
 
+const rangeOf = (text: string): Cidr => parseCidr(text) as Cidr
+
+function addressIn(range: string, offset: number): string {
+  const value = rangeOf(range).base.bytes.reduce((sum, byte) => sum * 256 + byte, 0) + offset
+  return formatIp({ family: 4, bytes: [24, 16, 8, 0].map((shift) => (value >>> shift) & 255) })
+}
+
+/** It lies in the first node-sized part of the pod range, which no node gets. */
+export const dnsEndpointOf = (settings: ClusterSettings): string => addressIn(podRangesOf(settings).clusterCidr, 10)
+
+/** The addresses of the node with this number, from 1. Throws 'InvalidOption' if they do not fit. */
+export function podNetworkNode(number: number, settings: ClusterSettings): Pick<NodeSettings, 'ip' | 'podCidr'> {
+  const { clusterCidr, maskSize } = podRangesOf(settings)
+  const room = Math.min(253, Math.ceil(2 ** (maskSize - rangeOf(clusterCidr).prefixBits)) - 1)
+  if (number > room)
+    throw new CodedError('InvalidOption', `The pod range ${clusterCidr} has room for ${room} nodes with a /${maskSize} each, not ${number}`)
+  return { ip: addressIn(nodeCidr, number + 1), podCidr: `${addressIn(clusterCidr, number * 2 ** (32 - maskSize))}/${maskSize}` }
+}
+
+/** Throws 'InvalidOption' for ranges that overlap or are too small. */
 export function withPodNetwork(settings: ClusterSettings): ClusterSettings {
-  return {
-    ...settings,
-    serviceCidr: settings.components?.serviceCidr ?? '10.96.0.0/16',
-    nodes: settings.nodes.map((node, i) => ({ ...node, ...podNetworkNode(i + 1) })),
-  }
+  const serviceCidr = settings.components?.serviceCidr ?? '10.96.0.0/16'
+  const fixed = { node: nodeCidr, loopback: '127.0.0.0/8', 'link-local': '169.254.0.0/16' }
+  const ranges = Object.entries({ pod: podRangesOf(settings).clusterCidr, Service: serviceCidr, ...fixed })
+  for (const [name, range] of ranges)
+    for (const [otherName, other] of ranges)
+      if (name !== otherName && cidrContains(rangeOf(other), rangeOf(range).base))
+        throw new CodedError('InvalidOption', `The ${name} range ${range} overlaps the ${otherName} range ${other}`)
+  return { ...settings, serviceCidr, nodes: settings.nodes.map((node, i) => ({ ...node, ...podNetworkNode(i + 1, settings) })) }
+}
+
+/** Settings of the node IPAM controller; undefined where it does not run. Throws 'InvalidOption' for flags that would have no effect. */
+export function nodeIpamOf(settings: ClusterSettings): object | undefined {
+  const { allocate, clusterCidr, maskSize } = podRangesOf(settings)
+  const given = settings.components?.podRanges
+  const isOci = settings.runtime === 'oci'
+  if (!allocate && !isOci && (given?.clusterCidr || given?.maskSize))
+    throw new CodedError('InvalidOption', '--cluster-cidr and --node-cidr-mask-size need --allocate-node-cidrs or the oci runtime')
+  if (maskSize < rangeOf(clusterCidr).prefixBits)
+    throw new CodedError('InvalidOption', `A node range of /${maskSize} does not fit in the pod range ${clusterCidr}`)
+  if (!allocate) return undefined
+  const reserved = [
+    settings.serviceCidr,
+    ...settings.nodes.map(({ podCidr }) => podCidr),
+    ...(isOci ? [`${dnsEndpointOf(settings)}/32`] : []),
+  ]
+  return { clusterCidr, maskSize, reserved }
 }
 
 export function podNetworkConfig(
@@ -37,7 +79,7 @@ export function podNetworkConfig(
   return {
     socket: networkSocketOf(runtimeSocket),
     gateway,
-    ranges: [nodeCidr, clusterCidrDefault, serviceCidr],
+    ranges: [nodeCidr, podRangesOf(settings).clusterCidr, serviceCidr],
     serviceCidr,
     nodes: nodes.map(({ name, ip, podCidr }) => ({ name, ip, podCidr })),
     apiServers: [port, ...morePorts].map((own) => ({ host, port: own })),
@@ -46,18 +88,17 @@ export function podNetworkConfig(
   }
 }
 
-const hasPodNetwork = ({ runtime }: { readonly runtime: string }, { runtimeSocket }: Endpoints): boolean =>
-  runtime === 'oci' && runtimeSocket !== ''
+const hasPodNetwork = ({ runtime }: ClusterSettings, { runtimeSocket }: Endpoints): boolean => runtime === 'oci' && runtimeSocket !== ''
 
 /** Additions to the API server's configuration. */
 export function apiServerNetwork(settings: ClusterSettings, around: Endpoints): object {
-  if (!hasPodNetwork(settings, around)) return {}
+  if (!hasPodNetwork(settings, around)) return settings.portMap ? { podNetwork: { portMap: settings.portMap } } : {}
   const { socket, ranges, dns } = podNetworkConfig(settings, around)
   return { advertiseAddress: gateway, podNetwork: { socket, ranges }, ...(dns ? { nameServer: { ip: dns.ip, port: 53 } } : {}) }
 }
 
 /** Additions to a proxy's configuration. */
 export function proxyNetwork({ podCidr }: NodeSettings, settings: ClusterSettings, around: Endpoints): object {
-  if (!hasPodNetwork(settings, around)) return {}
+  if (!hasPodNetwork(settings, around)) return settings.portMap ? { portMap: settings.portMap } : {}
   return { podNetwork: { socket: networkSocketOf(around.runtimeSocket), podCidr, dnsIp: around.nameServer?.endpoint } }
 }

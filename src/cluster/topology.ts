@@ -18,7 +18,7 @@ import { withActivator } from './activation.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from './pki.js'
-import { apiServerNetwork, proxyNetwork } from './pod-network.js'
+import { apiServerNetwork, nodeIpamOf, proxyNetwork } from './pod-network.js'
 
 const trustBundlePublisher = 'kube-apiserver-serving-clustertrustbundle-publisher-controller'
 /** Controllers of what is served only where somebody has asked for it, by group-version. */
@@ -43,6 +43,7 @@ export const controllerNames = [
   'endpointslice-controller',
   'garbage-collector-controller',
   'node-lifecycle-controller',
+  'node-ipam-controller',
   'taint-eviction-controller',
   'statefulset-controller',
   'daemonset-controller',
@@ -195,12 +196,14 @@ export function urlsOf(host: string, ports: readonly number[]): string[] {
   return ports.map((port) => `https://${name}:${port}`)
 }
 
-function controlPlane({ components }: ClusterSettings, around: Surroundings): ChildSpec[] {
+function controlPlane(settings: ClusterSettings, around: Surroundings): ChildSpec[] {
+  const { components } = settings
+  const nodeIpam = nodeIpamOf(settings)
   const apisOn = components?.apiServer.apisOn ?? []
   const asked: readonly string[] = apisOn.flatMap((api) => controllersOfApis[api as keyof typeof controllersOfApis] ?? [])
-  const controllers = controllerNames.filter(
-    (name) => !components?.controllersOff.includes(name) && (asked.includes(name) || !optionalControllers.includes(name)),
-  )
+  const controllers = controllerNames
+    .filter((name) => nodeIpam || name !== 'node-ipam-controller')
+    .filter((name) => !components?.controllersOff.includes(name) && (asked.includes(name) || !optionalControllers.includes(name)))
   const { nameServer } = around
   const shared = { rootCa: around.pki.caCertificate, ...components?.controllerSettings, ...(apisOn.length > 0 ? { apisOn } : {}) }
   return [
@@ -210,7 +213,7 @@ function controlPlane({ components }: ClusterSettings, around: Surroundings): Ch
       controllers.map((name) => {
         const workers = components?.workers[name]
         const own = { ...toldToOne(name, around, components?.signing), ...(workers === undefined ? {} : { workers }) }
-        return worker('controller', name, { controller: name, ...shared, ...own })
+        return worker('controller', name, { controller: name, ...shared, ...own, ...(name === 'node-ipam-controller' ? { nodeIpam } : {}) })
       }),
       apisOn,
     ),
@@ -285,6 +288,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, around: S
             directory: `${around.directory}/nodes/${node.name}`,
             socket: around.runtimeSocket,
             ...namesFor(settings, around),
+            ...(settings.portMap ? { portMap: settings.portMap } : {}),
             ...components?.kubelet,
           }),
         ]

@@ -13,6 +13,7 @@ const loaders = {
   'serviceaccount-controller': async () => (await import('./serviceaccount/controller.js')).serviceAccountController,
   'namespace-controller': async () => (await import('./namespace/controller.js')).namespaceController,
   'garbage-collector-controller': async () => (await import('./garbage-collector/controller.js')).garbageCollectorController,
+  'node-ipam-controller': async () => (await import('./node-ipam/controller.js')).nodeIpamController,
   'node-lifecycle-controller': async () => (await import('./node-lifecycle/controller.js')).nodeLifecycleController,
   'taint-eviction-controller': async () => (await import('./taint-eviction/controller.js')).taintEvictionController,
   'deployment-controller': async () => (await import('./deployment/controller.js')).deploymentController,

@@ -154,11 +154,7 @@ const serving = {
     "API versions to enable or disable: 'resource.k8s.io/v1beta1=true', 'policy/v1=false', 'api/beta=true'.",
   ),
   'secure-port': act('integer', 'any that is free', 'The port to listen on; the same as --port.', { max: 65_535 }),
-  'service-cluster-ip-range': act(
-    'text',
-    '127.(n).0.0/16, or 10.96.0.0/16 with simulated containers',
-    'IPv4 range for Service cluster IPs.',
-  ),
+  'service-cluster-ip-range': act('text', '10.96.0.0/16; 127.(n).0.0/16 on the process runtime', 'IPv4 range for Service cluster IPs.'),
   'service-node-port-range': act('text', '30000-32767', 'The range of node ports.'),
   'shutdown-delay-duration': act('duration', '0s', 'How long to keep serving during shutdown while /readyz reports failure.'),
   'strict-transport-security-directives': act(

@@ -102,6 +102,9 @@ export const kubeControllerManager = component(
       'How long an auto-generated legacy token may be unused before it is cleaned up.',
     ),
     'max-endpoints-per-slice': act('integer', '100', 'Maximum endpoints per EndpointSlice.', { min: 1, max: 1000 }),
+    'allocate-node-cidrs': act('boolean', 'true on the oci runtime', 'Give a pod range to each Node that has none.'),
+    'cluster-cidr': act('text', '10.244.0.0/16', 'IPv4 range for Pod IPs.'),
+    'node-cidr-mask-size': act('integer', '24', "Prefix length of each node's pod range.", { min: 16, max: 28 }),
     'node-monitor-grace-period': act('duration', '50s', 'Time without a heartbeat after which a node is marked Unknown.'),
     'node-monitor-period': act('duration', '5s', 'Interval between node health checks.'),
     'node-startup-grace-period': act('duration', '1m0s', 'Time a new node has to send its first heartbeat.'),
@@ -109,7 +112,6 @@ export const kubeControllerManager = component(
     'terminated-pod-gc-threshold': act('integer', '12500', 'Number of terminated Pods to keep before deleting the oldest; 0 keeps all.'),
   },
   {
-    'allocate-node-cidrs': { value: 'false', because: "every node's range is decided when the cluster starts" },
     'enable-garbage-collector': { value: 'true', because: 'leave the controller out with --disable garbage-collector-controller' },
     'leader-elect': { value: 'false', because: 'there is no leader election: one instance runs, and its supervisor restarts it' },
     'use-service-account-credentials': { value: 'true', because: 'every controller has its own user' },
@@ -119,8 +121,8 @@ export const kubeControllerManager = component(
     ...ofEveryClient,
     ...ofEveryServer,
     [
-      "every node's range is decided when the cluster starts",
-      'cidr-allocator-type cluster-cidr node-cidr-mask-size node-cidr-mask-size-ipv4 node-cidr-mask-size-ipv6 service-cluster-ip-range',
+      "set ranges with --cluster-cidr, --node-cidr-mask-size and kube-apiserver's --service-cluster-ip-range",
+      'cidr-allocator-type node-cidr-mask-size-ipv4 node-cidr-mask-size-ipv6 service-cluster-ip-range',
     ],
     [
       'there is no cloud provider',

@@ -1,23 +1,23 @@
-/** kube-proxy's flags (1.36). A proxy here forwards connections itself, on addresses of this machine, and can be told little. */
+/** kube-proxy's flags (1.36). The runtime decides how a proxy works, so few of them apply. */
 import { type ArgumentsOf, act, component, ofEveryClient, ofEveryProcess } from './flag.js'
 
 export const kubeProxy = component(
   'kube-proxy',
-  { 'feature-gates': act('map', '', 'Gates may be set to what they are; see the list below.') },
-  { 'bind-address-hard-fail': { value: 'false', because: 'an address that is taken is tried again' } },
+  { 'feature-gates': act('map', '', 'Feature gates; see the list below.') },
+  { 'bind-address-hard-fail': { value: 'false', because: 'an address in use is retried' } },
   [
     ...ofEveryProcess,
     ...ofEveryClient,
     [
-      'connections are forwarded by the proxy itself: the kernel is told nothing',
+      'the proxy mode and its settings are fixed: nftables on the oci runtime, userspace on the process runtime',
       'proxy-mode cleanup conntrack-max-per-core conntrack-min conntrack-tcp-be-liberal conntrack-tcp-timeout-close-wait conntrack-tcp-timeout-established conntrack-udp-timeout conntrack-udp-timeout-stream iptables-localhost-nodeports iptables-masquerade-bit iptables-min-sync-period iptables-sync-period ipvs-exclude-cidrs ipvs-min-sync-period ipvs-scheduler ipvs-strict-arp ipvs-sync-period ipvs-tcp-timeout ipvs-tcpfin-timeout ipvs-udp-timeout masquerade-all nodeport-addresses init-only',
     ],
     [
       "a node's addresses are decided when the cluster starts",
       'bind-address cluster-cidr detect-local-mode hostname-override pod-bridge-interface pod-interface-name-prefix',
     ],
-    ['proxies do not listen for anything but Services', 'healthz-bind-address healthz-port metrics-bind-address metrics-port'],
-    ['it needs no file', 'config write-config-to config-sync-period oom-score-adj'],
+    ['proxies have no health or metrics endpoint', 'healthz-bind-address healthz-port metrics-bind-address metrics-port'],
+    ['the proxy is an actor, with no configuration file or process of its own', 'config write-config-to config-sync-period oom-score-adj'],
   ],
 )
 

@@ -13,6 +13,7 @@ import type { ReadFile } from './document.js'
 import { gatesOfSchedulerAlone, readFeatureGates } from './feature-gates.js'
 import { type KubeControllerManagerValues, workersOf } from './kube-controller-manager.js'
 import { kubeletSettings } from './kubelet-settings.js'
+import { podRangeSettings } from './node-ipam.js'
 import { readValues, refuse } from './parse.js'
 import { servedApis } from './runtime-config.js'
 import { readSchedulerConfiguration } from './scheduler-configuration.js'
@@ -41,7 +42,7 @@ export const schedulerPlugins = [
   'NodeDeclaredFeatures',
 ]
 
-/** Throws code 'InvalidOption' or 'FileUnusable'. `simulated`: containers are, so addresses need not be this machine's. */
+/** Throws code 'InvalidOption' or 'FileUnusable'. `simulated`: addresses need not be on this machine's loopback. */
 export function componentSettings(
   given: ComponentArguments,
   around: { readonly read: ReadFile; readonly simulated: boolean; readonly controllers: readonly string[] },
@@ -74,6 +75,7 @@ export function componentSettings(
     ...serving,
     apiServer: withGates({ ...apiServer, ...(given.kubeApiServer ? { flags: given.kubeApiServer } : {}) }, gates.apiServer),
     ...choice,
+    ...podRangeSettings(values.controllers),
     controllerSettings: withGates(controllerSettings(values.controllers, around.read), gates.controllers),
     ...(signing ? { signing } : {}),
     workers: workers(values.controllers, around.controllers),

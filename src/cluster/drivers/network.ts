@@ -1,13 +1,59 @@
-/** The parts of a cluster's address plan that depend on what this machine allows. */
+/** The parts of a cluster's address plan that depend on this machine and on the data directory. */
+import { chmod, mkdir, rm } from 'node:fs/promises'
+import { CodedError } from '../../base/errors.js'
 import { type NameServer, nameServerOf } from '../name-server.js'
-import type { ClusterSettings } from '../options.js'
+import { type ClusterSettings, withLoopbackShare } from '../options.js'
+import { dnsEndpointOf, podRangesOf, withPodNetwork } from '../pod-network.js'
+import type { DataDir } from './data-dir.js'
+import { claimLoopback, type LoopbackShare } from './loopback.js'
 import { probePort } from './port.js'
+
+/** With port mapping the addresses are only names, so all clusters can use the same. */
+const mappedShare = 223
+
+/** Gives nodes, pods and Services their addresses. `onClaim` receives what must be released when the cluster stops. */
+export async function planAddresses(
+  settings: ClusterSettings,
+  dataDir: DataDir,
+  onClaim: (share: LoopbackShare) => void,
+): Promise<ClusterSettings> {
+  if (settings.runtime === 'sim') return settings
+  if (settings.runtime === 'oci') return keepRanges(withPodNetwork(settings), dataDir)
+  const state = await dataDir.readState()
+  const known = typeof state['loopback'] === 'number' ? state['loopback'] : undefined
+  const share = (await probePort('127.128.255.254', 0).catch(() => 0)) ? await claimLoopback(known) : undefined
+  if (share) onClaim(share)
+  const number = share?.number ?? known ?? mappedShare
+  await dataDir.writeState({ ...state, loopback: number })
+  return { ...withLoopbackShare(settings, number), ...(share ? {} : { portMap: await createPortMap(dataDir) }) }
+}
+
+/** Stored Nodes and Services have addresses from the ranges, so the ranges cannot change. */
+async function keepRanges(settings: ClusterSettings, dataDir: DataDir): Promise<ClusterSettings> {
+  const { clusterCidr, maskSize } = podRangesOf(settings)
+  const ranges = `--cluster-cidr=${clusterCidr} --node-cidr-mask-size=${maskSize} --service-cluster-ip-range=${settings.serviceCidr}`
+  const state = await dataDir.readState()
+  if (state['ranges'] === undefined) await dataDir.writeState({ ...state, ranges })
+  else if (state['ranges'] !== ranges)
+    throw new CodedError('InvalidOption', `The address ranges of ${dataDir.path} cannot change. It was created with ${state['ranges']}`)
+  return settings
+}
+
+/** Containers of any user write to it. Its parent keeps the machine's other users out. */
+async function createPortMap({ path }: DataDir): Promise<string> {
+  const directory = `${path}/network/ports`
+  await rm(directory, { recursive: true, force: true })
+  await mkdir(directory, { recursive: true, mode: 0o700 })
+  await chmod(directory, 0o777)
+  return directory
+}
 
 export async function placeNameServer(settings: ClusterSettings): Promise<NameServer | undefined> {
   const at = nameServerOf(settings)
   if (!at) return undefined
   const hasProxies = settings.components?.hasProxies !== false
-  if (settings.runtime !== 'process')
-    return { ...at, endpoint: at.ip, ip: '127.0.0.1', port: await probePort('127.0.0.1', 0), isServed: hasProxies }
-  return { ...at, isServed: hasProxies && (await probePort(at.service, 53).catch(() => 0)) === 53 }
+  if (settings.runtime === 'process' && !settings.portMap)
+    return { ...at, isServed: hasProxies && (await probePort(at.service, 53).catch(() => 0)) === 53 }
+  const local = { service: at.service, ip: '127.0.0.1', port: await probePort('127.0.0.1', 0) }
+  return settings.portMap ? { ...local, isServed: false } : { ...local, endpoint: dnsEndpointOf(settings), isServed: hasProxies }
 }

@@ -2,6 +2,8 @@
 import type { ControllerMutant } from '../mutants.js'
 
 export interface ControllerSettings {
+  /** The range that node IPAM divides, and the parts of it that it must leave alone. */
+  readonly nodeIpam?: { readonly clusterCidr: string; readonly maskSize: number; readonly reserved: readonly string[] }
   /** PEM of the CA that signed the API server's certificate, for pods to trust. */
   readonly rootCa?: string
   /** Group-versions that are served though they are off by default. */

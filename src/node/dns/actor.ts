@@ -47,7 +47,7 @@ export const dnsActor: Behaviour<NoProtocol, DnsConfig, DnsPorts> = {
     const transport = ports.transport?.(config, context) ?? createActorTransport(context)
     const sockets = ports.sockets(config, context)
     const { source, synced } = followCluster(context, transport)
-    const counted = context.metrics.counter('dns_requests_total', 'Questions that came')
+    const counted = context.metrics.counter('dns_requests_total', 'DNS queries received')
     let isListening = false
 
     async function answer(query: Query): Promise<Answer | Uint8Array> {
@@ -78,7 +78,8 @@ export const dnsActor: Behaviour<NoProtocol, DnsConfig, DnsPorts> = {
           return
         } catch (error) {
           // Taken for a moment is how it looks when the predecessor has just died.
-          if (retryMs >= 1_000) context.log.warn('names are not served', { code: codeOf(error), error: messageOf(error) })
+          if (retryMs >= 1_000)
+            context.log.warn('Cannot listen for DNS queries; retrying', { code: codeOf(error), error: messageOf(error) })
           await sleep(context.clock, retryMs, context.signal).catch(() => {})
         }
     }

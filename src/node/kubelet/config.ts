@@ -10,6 +10,8 @@ export interface KubeletConfig {
   readonly directory: string
   /** Of the runtime server; runtime 'process' only. */
   readonly socket?: string
+  /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
+  readonly portMap?: string
   /** Pod addresses, such as 127.244.1.0/24; the first ten are the node's. */
   readonly podCidr: string
   /** The node's InternalIP; default: the first address of podCidr. */

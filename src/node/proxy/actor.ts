@@ -1,6 +1,6 @@
 /**
- * The behaviour of one node's proxy: it follows Services, EndpointSlices and Nodes and has the forwarder apply the table
- * they make.
+ * One node's proxy. On the oci runtime it is nftables-proxy.ts. Otherwise it watches Services, EndpointSlices and Nodes, and
+ * has the forwarder apply the resulting table.
  *
  * All nodes of a cluster share one machine and its loopback addresses, so an address can be served by one proxy only. What
  * belongs to a node (NodePorts on its own address) its own proxy serves; what belongs to the cluster (Service addresses,
@@ -107,7 +107,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
       // Taken for a moment is how a hand-over looks; only what lasts is told.
       if (reported.has(key) || (code === 'EADDRINUSE' && retryMs < 1_000)) return
       reported.add(key)
-      context.log.warn('address not served', { address: forwardKey(forward), service: forward.service, error: message })
+      context.log.warn('Cannot listen on a Service address', { address: forwardKey(forward), service: forward.service, error: message })
       const service = serviceInformer.cache.get(forward.service.split(':')[0] ?? '')
       if (service)
         recorder.event(service, 'Warning', 'FailedToBindAddress', `Cannot serve ${forwardKey(forward)} on this machine: ${message}`)
@@ -125,7 +125,7 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
       async terminate() {
         timer?.cancel()
         leadership.stop()
-        await forwarder.close().catch((error: unknown) => context.log.debug('forwarder not closed', { error: messageOf(error) }))
+        await forwarder.close().catch((error: unknown) => context.log.debug('Cannot close the forwarder', { error: messageOf(error) }))
       },
     }
   },

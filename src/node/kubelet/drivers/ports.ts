@@ -1,7 +1,7 @@
 /** The real ports of a kubelet, as its configuration asks for them. */
 
 import { connectNetwork } from '../../network/drivers/client.js'
-import { nodeDialer } from '../../network/drivers/dial.js'
+import { loopbackDialer, nodeDialer } from '../../network/drivers/dial.js'
 import { createUserspaceForwarder } from '../../network/drivers/userspace.js'
 import { createSimulatedForwarder } from '../../network/forwarder.js'
 import { networkSocketOf } from '../../network/protocol.js'
@@ -9,21 +9,25 @@ import { openRuntime } from '../../runtime/drivers/catalog.js'
 import type { KubeletPorts } from '../actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'
 import { readManifests } from './manifests.js'
+import { withPortMap } from './mapped-runtime.js'
 import { createPodKey } from './pod-keys.js'
 import { createProber } from './prober.js'
 import { createFileVolumes } from './volumes.js'
 
 export const kubeletPorts: KubeletPorts = {
-  runtime: (config, context) => openRuntime(config, context),
+  async runtime(config, context) {
+    const runtime = await openRuntime(config, context)
+    return config.portMap ? withPortMap(runtime, config.portMap) : runtime
+  },
   volumes: (config) => (config.runtime === 'sim' ? createSimulatedVolumes() : createFileVolumes()),
-  prober({ runtime, socket = '', node }) {
+  prober({ runtime, socket = '', node, portMap }) {
     if (runtime === 'sim') return createSimulatedProber()
-    return runtime === 'process' ? createProber() : createProber(nodeDialer(networkSocketOf(socket), node))
+    return runtime === 'process' ? createProber(loopbackDialer(portMap)) : createProber(nodeDialer(networkSocketOf(socket), node))
   },
   createPodKey,
   readManifests,
-  forwarder({ runtime, socket = '' }, { clock }) {
-    if (runtime === 'process') return createUserspaceForwarder({ now: () => clock.monotonic() })
+  forwarder({ runtime, socket = '', portMap }, { clock }) {
+    if (runtime === 'process') return createUserspaceForwarder({ now: () => clock.monotonic(), portMap })
     return { ...createSimulatedForwarder(), ...(runtime === 'sim' ? {} : { podNetwork: connectNetwork(networkSocketOf(socket)) }) }
   },
 }

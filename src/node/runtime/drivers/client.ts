@@ -182,7 +182,7 @@ async function* sessionOutput(socket: Socket): AsyncGenerator<SessionOutput> {
   }
 }
 
-async function dialTcp(host: string, port: number, tls: boolean): Promise<Connection> {
+export async function dialTcp(host: string, port: number, tls: boolean): Promise<Connection> {
   // Few pods are spoken to by TLS, and every kubelet's start would pay for the module.
   const socket = tls
     ? (await import('node:tls')).connect({ host, port, rejectUnauthorized: false })

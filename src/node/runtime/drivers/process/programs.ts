@@ -12,11 +12,13 @@
  */
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { nodePortMapShim, pythonPortMapShim } from '../../../network/drivers/port-map-shims.js'
 import type { BuiltInProgram } from '../../images.js'
 import { quoted } from '../shell.js'
 import { certifyLocalhost } from './agnhost/localhost.js'
 
 const podShim = String.raw`'use strict'
+${nodePortMapShim}
 // All pods of a machine share its loopback: a pod's localhost and "all addresses" are its own address.
 const ip = process.env.POD_IP
 if (ip && process.env.TROUPE_HOST_NETWORK !== '1') {
@@ -94,6 +96,7 @@ if (ip && process.env.TROUPE_HOST_NETWORK !== '1') {
 `
 
 const sitecustomize = `import os, socket
+${pythonPortMapShim}
 _ip = os.environ.get('POD_IP')
 if _ip and os.environ.get('TROUPE_HOST_NETWORK') != '1':
     _every = ('', '0.0.0.0', '::', 'localhost', '127.0.0.1', '::1')
