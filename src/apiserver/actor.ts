@@ -12,6 +12,7 @@ import { CodedError, messageOf } from '../base/errors.js'
 import type { Behaviour, Instance, Received } from '../kernel/behaviour.js'
 import type { Stream } from '../kernel/stream.js'
 import { createStoreClient } from '../store/client.js'
+import { networkPolicyWarning } from './admission/network-policy-warning.js'
 import { authenticationConfig, frontProxyOf } from './aggregation/authentication-config.js'
 import { createAudit } from './audit/audit.js'
 import { createSecretTokens } from './authn/secret-tokens.js'
@@ -78,7 +79,10 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       authorize: (question) => allows(identity as Identity, question),
       decide: (attributes) => (identity as Identity).authorizer.authorize(attributes),
       outbound: ports.outbound,
-      dynamicAdmission: [escalationPlugin(() => (identity as Identity).checkEscalation)],
+      dynamicAdmission: [
+        escalationPlugin(() => (identity as Identity).checkEscalation),
+        ...(config.networkPolicyWarning ? [networkPolicyWarning(config.networkPolicyWarning)] : []),
+      ],
     })
     const others = tokenAuthenticators(context, crypto, config, ports)
     identity = createIdentity(context, crypto, resources.lookup, {

@@ -21,6 +21,8 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly serviceCidr?: string
   /** Set where the host cannot reach pods directly. */
   readonly podNetwork?: PodRoute
+  /** Sent to clients that create a NetworkPolicy. */
+  readonly networkPolicyWarning?: string
   /** Where the cluster's DNS listens: the Service kube-system/kube-dns leads there. Absent: there is none. */
   readonly nameServer?: { readonly ip: string; readonly port: number }
   /** Whether the cluster makes volumes for claims: then it has a StorageClass for them. Default false. */

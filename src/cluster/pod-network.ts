@@ -92,9 +92,18 @@ const hasPodNetwork = ({ runtime }: ClusterSettings, { runtimeSocket }: Endpoint
 
 /** Additions to the API server's configuration. */
 export function apiServerNetwork(settings: ClusterSettings, around: Endpoints): object {
-  if (!hasPodNetwork(settings, around)) return settings.portMap ? { podNetwork: { portMap: settings.portMap } } : {}
-  const { socket, ranges, dns } = podNetworkConfig(settings, around)
-  return { advertiseAddress: gateway, podNetwork: { socket, ranges }, ...(dns ? { nameServer: { ip: dns.ip, port: 53 } } : {}) }
+  if (around.runtimeSocket === '') return {}
+  const { runtime, portMap } = settings
+  const unenforced = (reason: string) => ({ networkPolicyWarning: `NetworkPolicy is not enforced ${reason}` })
+  if (runtime !== 'oci')
+    return { ...unenforced('on the process runtime; use --runtime oci'), ...(portMap ? { podNetwork: { portMap } } : {}) }
+  const { socket, ranges, dns, hasProxies } = podNetworkConfig(settings, around)
+  return {
+    advertiseAddress: gateway,
+    podNetwork: { socket, ranges },
+    ...(dns ? { nameServer: { ip: dns.ip, port: 53 } } : {}),
+    ...(hasProxies ? {} : unenforced('while the proxies are disabled')),
+  }
 }
 
 /** Additions to a proxy's configuration. */

@@ -68,7 +68,7 @@ async function carry(
   { received, data, error }: { readonly received: AsyncIterable<Uint8Array>; readonly data: Outlet; readonly error: Outlet },
 ): Promise<void> {
   try {
-    const stream = context.actor<KubeletProtocol>(kubeletName(node)).stream('dial', to)
+    const stream = context.actor<KubeletProtocol>(kubeletName(node)).stream('dial', { ...to, localhost: true })
     const sending = (async () => {
       try {
         for await (const bytes of received) await stream.send({ bytes })

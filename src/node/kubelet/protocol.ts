@@ -60,7 +60,13 @@ export interface KubeletProtocol extends Protocol {
     attach: { params: ExecParams; down: ExecDown; up: ExecUp }
     /** A TCP connection to a port of the pod, with TLS if asked for: port-forward, pod and service proxy. */
     dial: {
-      params: { readonly namespace: string; readonly pod: string; readonly port: number; readonly tls?: boolean }
+      params: {
+        readonly namespace: string
+        readonly pod: string
+        readonly port: number
+        readonly tls?: boolean
+        readonly localhost?: boolean
+      }
       down: { readonly bytes: Uint8Array }
       up: { readonly bytes: Uint8Array }
     }

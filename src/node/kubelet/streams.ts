@@ -30,10 +30,10 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
       // The end of the container is not this session's failure: clients read the exit code from the pod.
       await serveSession(await parts.runtime.attach(record.id ?? '', { stdin, tty }), params, stream, 0)
     },
-    dial: async ({ namespace, pod, port, tls = false }, stream) => {
+    dial: async ({ namespace, pod, port, tls = false, localhost = false }, stream) => {
       const { state } = podOf(parts, namespace, pod)
       if (state.sandbox !== 'ready' || !state.sandboxId) throw badRequest(`pod "${pod}" is not running`)
-      const connection = await parts.runtime.dial(state.sandboxId, port, { tls })
+      const connection = await parts.runtime.dial(state.sandboxId, port, { tls, localhost })
       const up = (async () => {
         for await (const { bytes } of stream) await connection.write(bytes)
         connection.end()

@@ -33,7 +33,7 @@ export interface PodNetworkConfig {
 /** An address in the pod network, dialled from the namespace of `node`, or else from the router. */
 export interface DialTarget extends Address {
   readonly node?: string
-  /** Connect from inside this sandbox, as port-forward does. */
+  /** Connect to this sandbox: from inside it if `host` is 'localhost', otherwise from its node to the pod's address. */
   readonly sandbox?: string
 }
 

@@ -388,8 +388,8 @@ export interface Runtime {
   execSync(id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult>
   exec(id: string, options: ExecOptions): Promise<Session>
   attach(id: string, options: Omit<ExecOptions, 'command'>): Promise<Session>
-  /** With `tls` whoever answers is believed, whatever certificate it shows. */
-  dial(sandboxId: string, port: number, options?: { readonly tls?: boolean }): Promise<Connection>
+  /** With `tls`, the certificate is not verified. With `localhost`, the connection is made inside the pod, as for port-forward. */
+  dial(sandboxId: string, port: number, options?: { readonly tls?: boolean; readonly localhost?: boolean }): Promise<Connection>
   /**
    * The log file as it is, CRI lines in chunks that need not end at line ends. `tailLines` starts at the last so many
    * lines. With `follow` it goes on until `finished` says so and the file is read; rotated files are followed.

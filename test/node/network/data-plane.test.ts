@@ -86,7 +86,7 @@ async function startPod(name, number, namespace = 'default') {
   cleanups.push(sockets.close, () => child.kill())
   await network.attach(name, { node, namespace, name, uid: name, ip, hostNetwork: false }, child.pid)
   for (const port of [80, 81]) await serve(sockets, name, port)
-  return { ...sockets, ip, node, pid: child.pid }
+  return { ...sockets, ip, node }
 }
 
 function service(clusterIP, targets, { protocol = 'TCP', nodePort, status, ...spec } = {}) {
@@ -258,7 +258,7 @@ t.test('hostPorts last as long as the sandbox', async (t) => {
 
 t.test('the control plane reaches pods', async (t) => {
   await serve(c, 'private', 82, '127.0.0.1')
-  t.equal(await text(await network.dialInPod(c.pid, 82)), 'private 127.0.0.1')
+  t.equal(await text(await network.dial({ sandbox: 'c', host: 'localhost', port: 82 })), 'private 127.0.0.1')
   const echo = createServer((request, response) => request.pipe(response.setHeader('connection', 'close')))
   const listener = await c.listen({ host: c.ip, port: 83 })
   listener.unref().on('connection', (socket) => echo.emit('connection', socket))

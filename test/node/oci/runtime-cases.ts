@@ -159,7 +159,7 @@ t.test('exec, attach, terminals and port-forward', async (t) => {
   t.has({ ...rest, bytes: stdout.length }, { code: 4, stderr: 'e\n', bytes: 3_000_000 })
   t.has(await runtime.execSync(id, ['sleep', '999'], 100), { timedOut: true })
   await t.rejects(runtime.execSync(id, ['absent'], 0), /absent.*not found/)
-  const connection = await until('it listens', () => runtime.dial(defaultPod, 80))
+  const connection = await until('it listens', () => runtime.dial(defaultPod, 80, { localhost: true }))
   await connection.write(Buffer.from('four'))
   connection.end()
   t.equal(await text(connection.input), '4\n')

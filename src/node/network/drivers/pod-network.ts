@@ -33,7 +33,6 @@ export interface PodNetworkOptions {
 
 interface AttachedPod {
   readonly config: SandboxConfig
-  readonly pid: number
   readonly sockets: NamespaceSockets
   mappings: readonly PortMapping[]
 }
@@ -96,7 +95,7 @@ export class PodNetwork {
         })
       await node.connectPod(link, config.ip, pid)
     }
-    this.#pods.set(sandboxId, { config, pid, sockets: namespaceSockets(`/proc/${pid}/ns/net`, podHelperIdleMs), mappings: [] })
+    this.#pods.set(sandboxId, { config, sockets: namespaceSockets(`/proc/${pid}/ns/net`, podHelperIdleMs), mappings: [] })
   }
 
   /** An unknown id is not an error. */
@@ -108,15 +107,12 @@ export class PodNetwork {
     if (pod.mappings.length > 0) await this.#mapPorts(sandboxId, pod, [])
   }
 
-  dial(target: DialTarget): Promise<Socket> {
-    if (target.sandbox !== undefined) return this.dialInPod(this.#pods.get(target.sandbox)?.pid ?? 0, target.port)
-    return this.#socketsFor(target).connect(target)
-  }
-
-  /** Connects from inside a pod, as port-forward does: to its localhost, or else to its own address. */
-  async dialInPod(pid: number, port: number): Promise<Socket> {
-    const pod = [...this.#pods.values()].find((one) => one.pid === pid)
+  async dial(target: DialTarget): Promise<Socket> {
+    const { sandbox, port } = target
+    if (sandbox === undefined) return this.#socketsFor(target).connect(target)
+    const pod = this.#pods.get(sandbox)
     if (!pod) throw new Error('The pod has no network namespace')
+    if (target.host !== 'localhost') return this.dial({ node: pod.config.node, host: pod.config.ip, port })
     const connect = (host: string) => pod.sockets.connect({ host, port })
     return connect('127.0.0.1')
       .catch(() => connect('::1'))

@@ -9,9 +9,9 @@ import { connectionOf, connectRuntime, type RuntimeClientOptions } from '../clie
 export function connectOciRuntime(options: RuntimeClientOptions): Runtime {
   return {
     ...connectRuntime(options),
-    async dial(sandbox, port, { tls = false } = {}) {
+    async dial(sandbox, port, { tls = false, localhost = false } = {}) {
       try {
-        const socket = await dialPodNetwork(networkSocketOf(options.socket), { sandbox, host: '127.0.0.1', port })
+        const socket = await dialPodNetwork(networkSocketOf(options.socket), { sandbox, host: localhost ? 'localhost' : '', port })
         socket.allowHalfOpen = !tls
         if (!tls) return connectionOf(socket)
         const secure = (await import('node:tls')).connect({ socket, rejectUnauthorized: false })

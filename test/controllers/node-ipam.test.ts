@@ -1,0 +1,44 @@
+/** Pod ranges: the flags that set them, and the controller that hands them out. */
+import t from 'tap'
+import { nodes } from '../../src/client/resources.js'
+import { componentSettings } from '../../src/cluster/arguments/settings.js'
+import { nodeIpamOf, withPodNetwork } from '../../src/cluster/pod-network.js'
+import { nodeIpamController } from '../../src/controllers/node-ipam/controller.js'
+import { createWorld } from '../support/controller-world.js'
+
+t.test('nodes get disjoint ranges, also after a restart and when ranges run out', async (t) => {
+  const world = createWorld(1)
+  t.teardown(() => world.stop())
+  const add = (name, spec = {}) => world.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, spec })
+  const rangeOf = (name) => world.api.get('nodes', name).spec.podCIDR
+  const settings = { nodeIpam: { clusterCidr: '10.8.0.0/21', maskSize: 24, reserved: ['10.8.0.0/23', '10.8.2.10/32'] } }
+  add('wide', { podCIDR: '10.8.6.0/23' })
+  add('foreign', { podCIDR: '10.9.0.0/24' })
+  for (const name of 'abc') add(name)
+  const first = world.start(nodeIpamController, { settings })
+  await world.run(1_000)
+  t.same([...'abc'].map(rangeOf).sort(), ['10.8.3.0/24', '10.8.4.0/24', '10.8.5.0/24'])
+  first.kill()
+  add('d')
+  const { client } = world.start(nodeIpamController, { settings })
+  await world.run(1_000)
+  t.equal(rangeOf('d'), undefined)
+  t.match(world.api.all('events'), [{ reason: 'CIDRNotAvailable' }])
+  void client.delete(nodes, 'wide')
+  await world.run(1_000)
+  t.equal(rangeOf('d'), '10.8.7.0/24')
+})
+
+t.test('range flags', async (t) => {
+  const settings = (kubeControllerManager, runtime = 'oci') => ({
+    runtime,
+    nodes: [{}, {}],
+    components: componentSettings({ kubeControllerManager }, { simulated: true, controllers: [] }),
+  })
+  const plan = (range, size = 24) => withPodNetwork(settings({ 'cluster-cidr': range, 'node-cidr-mask-size': size }))
+  t.match(plan('10.8.0.0/24', 26).nodes, [{ podCidr: '10.8.0.64/26' }, { podCidr: '10.8.0.128/26' }])
+  t.throws(() => plan('10.8.0.0/23'), /room for 1 nodes/)
+  t.throws(() => plan('10.0.0.0/8'), /Service range .* overlaps the pod range/)
+  t.throws(() => plan('fd00::/48'), /one IPv4 range/)
+  t.throws(() => nodeIpamOf(settings({ 'cluster-cidr': '10.8.0.0/16' }, 'sim')), /need --allocate-node-cidrs/)
+})

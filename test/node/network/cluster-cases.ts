@@ -1,0 +1,95 @@
+/** Run by cluster.test.ts. */
+import { tmpdir } from 'node:os'
+import t from 'tap'
+import { createCluster, openImageStore } from '../../../src/index.js'
+import { startCluster } from '../../support/cluster.js'
+import { denyIngress, eventually, fromHost, nodePortService, pod, readinessProbe, userOf } from '../../support/network-cluster.js'
+import { familyOf } from '../../support/troupe.js'
+
+await (await openImageStore()).import(process.env.ARCHIVE)
+const options = { runtime: 'oci', nodes: 2, replicas: 1, dataDir: `${tmpdir()}/cluster` }
+const cluster = await startCluster(t, {
+  ...options,
+  kubeControllerManager: { 'cluster-cidr': '10.8.0.0/16' },
+  kubeApiServer: { 'service-cluster-ip-range': '10.9.0.0/16' },
+})
+const { kubectl, create, portForward } = userOf(cluster)
+const httpd = (name, more = {}) => ({
+  image: 'busybox',
+  command: ['sh', '-c', `cd /tmp; echo -n ${name} >index.html; httpd -p 127.0.0.1:81; exec httpd -f`],
+  readinessProbe,
+  ...more,
+})
+const wget = (from, url) => kubectl(`exec ${from} -- sh -c`, `timeout 3 wget -qO- ${url} || echo failed`)
+const test = (name, body) => t.test(name, { timeout: 300_000 }, body)
+
+async function allPathsWork(t) {
+  await eventually(t, () => fromHost(30_080), /^web$/, 'NodePort')
+  await eventually(t, () => fromHost(8080), /^client$/, 'hostPort')
+  await eventually(t, () => wget('client', 'web'), /^web$/, 'a Service by name, across nodes')
+  await eventually(t, () => wget('agent', 'web'), /^web$/, 'from a hostNetwork pod')
+}
+
+test('pods, Services and DNS', async (t) => {
+  const onLoopback = { readinessProbe: { ...readinessProbe, httpGet: { host: '127.0.0.1', port: 81 } } }
+  await create(
+    pod('web', httpd('web'), { nodeName: 'node-1' }),
+    pod('client', httpd('client', { ports: [{ containerPort: 80, hostPort: 8080 }] }), { nodeName: 'node-2' }),
+    pod('agent', httpd('agent', onLoopback), { nodeName: 'node-2', hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' }),
+    nodePortService('web', { port: 80, nodePort: 30_080 }),
+  )
+  await allPathsWork(t)
+  await eventually(t, () => kubectl('get pods -o wide'), /agent +1\/1.* 172\.30\.0\.3 .*\n.* 10\.8\.2\..*\n.* 10\.8\.1\./, 'addresses')
+  t.equal(await wget('web', '172.30.0.3'), 'agent')
+})
+
+test('the in-cluster API', async (t) => {
+  // BusyBox's TLS lacks ECDSA, so the pod borrows the host's Node.
+  const script =
+    "require('https').get({ host: process.env.KUBERNETES_SERVICE_HOST, path: '/livez', ca: process.env.CA }, (r) => r.pipe(process.stdout))"
+  const command = ['sh', '-c', 'CA=`cat /var/run/secrets/*/*/ca.crt` chroot /host "$0" -e "$1"', process.execPath, script]
+  const volumeMounts = [{ name: 'host', mountPath: '/host', readOnly: true }]
+  await create(
+    pod(
+      'caller',
+      { image: 'busybox', command, volumeMounts },
+      { restartPolicy: 'Never', volumes: [{ name: 'host', hostPath: { path: '/' } }] },
+    ),
+  )
+  await eventually(t, () => kubectl('logs caller'), /^ok$/, 'with a verified certificate')
+})
+
+test("only port-forward reaches a pod's localhost", async (t) => {
+  t.equal(await portForward('web', 81), 'web')
+  t.equal(await kubectl('get --raw /api/v1/namespaces/default/services/web:80/proxy/'), 'web')
+  t.match(await kubectl('get --raw /api/v1/namespaces/default/pods/web:81/proxy/'), /^Error/)
+})
+
+test('a new Node gets a pod range', async (t) => {
+  await create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'extra' } })
+  await eventually(t, () => kubectl('get node extra -o jsonpath={.spec.podCIDR}'), /^10\.8\.255\.0\/24$/, 'from the top')
+})
+
+test('rules survive the actors, and return after the runtime server', async (t) => {
+  await create({
+    ...denyIngress,
+    spec: { podSelector: { matchLabels: { app: 'client' } }, ingress: [{ from: [{ ipBlock: { cidr: '172.30.0.1/32' } }] }] },
+  })
+  const denied = () => wget('web', '172.30.0.3:8080')
+  await eventually(t, denied, /^failed/, 'the policy is enforced')
+  await Promise.all(['proxy-node-1', 'proxy-node-2', 'kubelet-node-2', 'dns', 'apiserver'].map((name) => cluster.kill(name)))
+  t.same([await fromHost(30_080), await fromHost(8080)], ['web', 'client'], 'without a gap')
+  await allPathsWork(t)
+
+  process.kill(familyOf(process.pid).findLast(({ command }) => command.includes('oci/server.')).pid, 'SIGKILL')
+  await eventually(t, () => kubectl('get pod client'), /1\/1 +Running +1/, 'pods restart')
+  await allPathsWork(t)
+  t.match(await denied(), /^failed/)
+  await kubectl('delete networkpolicy deny')
+  await eventually(t, denied, /^client$/, 'the policy is lifted')
+})
+
+test('a data directory keeps its ranges', async (t) => {
+  await cluster.stop()
+  await t.rejects(createCluster(options), /created with --cluster-cidr=10\.8\.0\.0\/16/)
+})

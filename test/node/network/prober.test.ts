@@ -1,0 +1,29 @@
+/** HTTP probes against a server that redirects or misbehaves. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import t from 'tap'
+import { createProber } from '../../../src/node/kubelet/drivers/prober.js'
+
+const locations = { '/local': '/done', '/away': 'http://localhost/', '/loop': '/loop', '/invalid': 'http://[' }
+const server = createServer(({ url }, response) => {
+  if (url in locations) response.writeHead(302, { location: locations[url] }).end('moved')
+  else if (url === '/cut') response.write('half', () => response.destroy())
+  else if (url === '/endless') response.write('x'.repeat(20_000))
+  else if (url !== '/silent') response.end(url)
+}).listen(0, '127.0.0.1')
+await once(server, 'listening')
+t.teardown(() => server.close())
+
+const target = { scheme: 'http', host: '127.0.0.1', port: server.address().port, headers: [], timeoutMs: 20_000 }
+for (const [path, ok, message, more] of [
+  ['/local', true, '/done'],
+  ['/a b', true, '/a%20b'],
+  ['/away', true, 'Probe terminated redirects, Response body: moved'],
+  ['/endless', true, /^x{10240}$/],
+  ['/loop', false, 'stopped after 10 redirects'],
+  ['/invalid', false, 'Invalid URL'],
+  ['/cut', false, 'reset by peer'],
+  ['/silent', false, 'context deadline exceeded', { timeoutMs: 50 }],
+  ['/header', false, 'Invalid character', { headers: [{ name: 'a', value: '\n' }] }],
+])
+  t.match(await createProber().http({ ...target, path, ...more }), { ok, message }, path)
