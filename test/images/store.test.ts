@@ -14,7 +14,7 @@ import { troupe } from '../support/troupe.js'
 
 const base = [{ name: 'base', content: 'shared' }]
 const imageWith = (name, more = {}) => buildImage([base, [{ name, ...more }]])
-const linux = { skip: missingPrograms({ '/usr/bin/unshare': 'util-linux', '/usr/bin/script': 'bsdutils' }) }
+const skip = missingPrograms({ '/usr/bin/unshare': 'util-linux', '/usr/bin/script': 'bsdutils' })
 
 /** The command line of a process that runs `code` with `store` and `fs` in scope. */
 const nodeWithStore = (code) => [
@@ -60,7 +60,7 @@ t.test('a layer damaged on disk is reported, and the next import repairs it', as
   t.ok(existsSync(join((await store.acquire('app:1')).rootfs, 'a')))
 })
 
-t.test('a lease from another user and PID namespace lasts until its process dies', linux, async (t) => {
+t.test('a lease from another user and PID namespace lasts until its process dies', { skip }, async (t) => {
   const { store, env } = temporaryStore(t)
   const { id } = await importImage(store, await imageWith('su', { uid: 999, mode: 0o4755 }), 'app:1')
   const code = `const lease = await store.acquire('app:1')
@@ -107,7 +107,7 @@ t.test('processes that import, unpack and prune at once lose nothing', async (t)
   )
 })
 
-t.test('a full disk is reported, and images can still be removed from it', linux, async (t) => {
+t.test('a full disk is reported, and images can still be removed from it', { skip }, async (t) => {
   const { store, home, env } = temporaryStore(t)
   await writeArchive(home, 'large', imageWith('a', { content: randomBytes(2e6) }))
   await writeArchive(home, 'expands', imageWith('a', { content: Buffer.alloc(2e6) }))
@@ -131,7 +131,7 @@ t.test('a full disk is reported, and images can still be removed from it', linux
   ])
 })
 
-t.test('troupe image shares its store with the library', linux, async (t) => {
+t.test('troupe image shares its store with the library', { skip }, async (t) => {
   const { home, env } = temporaryStore(t)
   const image = (...args) => troupe(['image', ...args], env)
   await writeArchive(home, 'app', imageWith('a', { content: randomBytes(2e6) }))
