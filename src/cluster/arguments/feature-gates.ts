@@ -60,6 +60,7 @@ export const gatesWithoutEffect: Readonly<Record<string, ReadonlySet<string>>> =
   'Any pod may use an image that is already in the store': words('KubeletEnsureSecretPulledImages'),
   'No credential provider, CSI or device plugins': words(`CSIServiceAccountTokenSecrets KubeletServiceAccountTokenForCredentialProviders
     MutableCSINodeAllocatableCount ResourceHealthStatus ResourceHealthStatusMessage`),
+  'Client certificates do not carry a user uid': words('AllowParsingUserUIDFromCertAuth'),
   'No systemd integration': words('GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority SystemdWatchdog'),
   'No SELinux labelling': words('SELinuxChangePolicy SELinuxMountReadWriteOncePod'),
   'No Windows nodes': words('WinDSR WinOverlay WindowsGracefulNodeShutdown'),

@@ -168,6 +168,11 @@ function begin(
     const before = workers().map((worker) => ({ worker, sandboxId: worker.state.sandboxId }))
     const found = await given.runtime.list()
     for (const { worker, sandboxId } of before) if (worker.state.sandboxId === sandboxId) worker.reconcile(found)
+    // A previous kubelet's request can create a sandbox after this one has looked for sandboxes to adopt.
+    for (const sandbox of found.sandboxes) {
+      const own = manager?.workers.get(sandbox.config.uid)?.state.sandboxId
+      if (sandbox.ready && own && own !== sandbox.id) await given.runtime.removeSandbox(sandbox.id)
+    }
     return found
   }
   const http = createHttpApi({

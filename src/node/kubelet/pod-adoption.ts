@@ -75,7 +75,8 @@ function adoptContainer(record: ContainerRecord, runs: readonly Container[], bef
   const newest = runs.at(-1)
   if (newest) {
     record.restartCount = Math.max(record.restartCount, newest.attempt)
-    record.id = newest.id
+    // One that was only created is removed and created again, so its end must not count as an exit.
+    if (newest.state.type !== 'created') record.id = newest.id
     record.imageId = newest.imageId
     record.user = newest.user
     record.everStarted = newest.state.type !== 'created'

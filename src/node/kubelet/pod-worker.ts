@@ -65,6 +65,8 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
   }
   const probes = createPodProbes(parts, state, dispatch)
   const sync = createStatusSync(parts, () => parts.apiPod(state.pod))
+  // The previous kubelet may have been starting these. Left alone, they would run beside their replacements.
+  const halfStarted = found.containers.filter((each) => each.podUid === pod.metadata.uid && each.state.type === 'created')
   let timer: Timer | undefined
   let wakeAt = Number.POSITIVE_INFINITY
   let stopped = false
@@ -115,7 +117,10 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
         )
       case 'start-container':
         return work(
-          () => startContainer(parts, state, ground, action, dispatch),
+          async () => {
+            for (const { id, name } of halfStarted) if (name === action.name) await parts.runtime.removeContainer(id)
+            return startContainer(parts, state, ground, action, dispatch)
+          },
           (message) => ({ type: 'container-failed', name: action.name, reason: 'CreateContainerError', message }),
         )
       case 'stop-container':

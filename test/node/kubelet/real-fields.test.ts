@@ -1,17 +1,25 @@
-/** Pod fields that need a real runtime, on one cluster with the process runtime. */
-import { renameSync, rmSync, writeFileSync } from 'node:fs'
+/** Pod fields that need a real runtime, on one cluster with the process runtime. With BUSYBOX set to an image archive, on oci. */
+
+import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { openImageStore } from '../../../src/images/drivers/store.js'
 import { until } from '../../support/cluster.js'
 import { isOver, isReady, isRoot, type Loose, podsPath, shell, startRealPods } from '../../support/real-pods.js'
 
 t.setTimeout(240_000)
-const manifests = t.testdir()
-const pods = await startRealPods(t, 1, { kubelet: { 'pod-manifest-path': manifests } })
+const manifests = mkdtempSync(join(tmpdir(), 'troupe-manifests-'))
+t.teardown(() => rmSync(manifests, { recursive: true }))
+const archive = process.env['BUSYBOX']
+if (archive) {
+  const store = openImageStore()
+  await store.import(archive)
+  await store.close()
+}
+const pods = await startRealPods(t, 1, { runtime: archive ? 'oci' : 'process', kubelet: { 'pod-manifest-path': manifests } })
 const { api, must, create, settled, logs } = pods
-const namespaces = { skip: !pods.hasNamespaces && 'needs Linux namespaces: run as root' }
-const root = { skip: namespaces.skip || (!isRoot && 'needs users and cgroups: run as root') }
-t.jobs = 4
+const namespaces = { skip: !archive && !pods.hasNamespaces && 'needs Linux namespaces: run as root' }
 
 async function output(name: string, container: Loose, spec: Loose = {}): Promise<string> {
   await create(name, { restartPolicy: 'Never', containers: [container], ...spec })
@@ -88,47 +96,57 @@ t.test('/dev/stdout leads to the log, and directories have their usual modes', n
   t.equal(await output('modes', shell(script, { volumeMounts }), spec), '1777\n1777\n777\nmodes.s.default.svc.cluster.local')
 })
 
-t.test('a pod reaches the API server, and is told what stands in for its image', namespaces, async (t) => {
-  const script = "fetch('https://$(KUBERNETES_SERVICE_HOST):$(KUBERNETES_SERVICE_PORT)/version').then((r) => console.log(r.status))"
-  const env = [{ name: 'NODE_EXTRA_CA_CERTS', value: '/var/run/secrets/kubernetes.io/serviceaccount/ca.crt' }]
-  t.equal(await output('client', { name: 'c', image: 'node:18', args: ['-e', script], env }), '200')
-  t.match(await event('client', 'StandInImage'), `Node.js ${process.versions.node}`)
-})
-
-t.test('nginx-unprivileged serves port 8080', async (t) => {
-  await create('web', {
-    containers: [{ name: 'c', image: 'nginxinc/nginx-unprivileged', readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 } }],
+if (!archive)
+  t.test('a pod reaches the API server, and is told what stands in for its image', namespaces, async (t) => {
+    const script = "fetch('https://$(KUBERNETES_SERVICE_HOST):$(KUBERNETES_SERVICE_PORT)/version').then((r) => console.log(r.status))"
+    const env = [{ name: 'NODE_EXTRA_CA_CERTS', value: '/var/run/secrets/kubernetes.io/serviceaccount/ca.crt' }]
+    t.equal(await output('client', { name: 'c', image: 'node:18', args: ['-e', script], env }), '200')
+    t.match(await event('client', 'StandInImage'), `Node.js ${process.versions.node}`)
   })
-  const { status } = await settled('web', 'ready', isReady)
-  t.equal(status.containerStatuses[0].restartCount, 0)
+
+t.test("HOME is writable and is not the user's own", async (t) => {
+  const file = `.troupe-test-${process.pid}`
+  t.equal(await output('home', shell(`touch $HOME/${file} && echo written`)), 'written')
+  t.notOk(existsSync(join(homedir(), file)))
 })
 
-t.test('fsGroup makes a claim writable, and is applied only once', root, async (t) => {
-  const claim = { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }
-  const mounts = { volumeMounts: [{ name: 'v', mountPath: '/v', subPath: 'a/b' }] }
-  const spec = {
-    securityContext: { runAsUser: 1234, fsGroup: 2345 },
-    volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: claim } }],
-    initContainers: [shell('touch /v/key; chmod 600 /v/key', { name: 'i', ...mounts })],
-  }
-  t.equal(await output('claim', shell('stat -c "%u %g %a" /v/key', mounts), spec), '1234 2345 600')
-})
+if (!archive)
+  t.test('nginx-unprivileged serves port 8080', async (t) => {
+    await create('web', {
+      containers: [{ name: 'c', image: 'nginxinc/nginx-unprivileged', readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 } }],
+    })
+    const { status } = await settled('web', 'ready', isReady)
+    t.equal(status.containerStatuses[0].restartCount, 0)
+  })
 
-t.test('pod-level limits apply to containers and can be resized', root, async (t) => {
-  const resources = (cpu: string, memory: string) => ({ requests: { cpu, memory }, limits: { cpu, memory } })
-  const resize = (spec: Loose) => must(200, 'PATCH', `${podsPath}/sized/resize`, { spec }, 'application/merge-patch+json')
-  const script = 'cd /sys/fs/cgroup; while :; do cat memory.max memory/memory.limit_in_bytes 2>/dev/null; sleep 0.2; done'
-  await create('sized', { resources: resources('200m', '64Mi'), containers: [shell(script)] })
-  for (const [cpu, mebibytes] of [
-    ['200m', 64],
-    ['300m', 96],
-    ['100m', 48],
-  ] as const) {
-    await resize({ resources: resources(cpu, `${mebibytes}Mi`) })
-    await until(`the limit is ${mebibytes}Mi`, async () => (await logs('sized')).endsWith(`${mebibytes * 2 ** 20}\n`))
-    const { status } = await settled('sized', 'resized', (pod) => pod.status.resources?.limits.cpu === cpu)
-    t.match(status, { allocatedResources: { cpu }, containerStatuses: [{ restartCount: 0 }] })
-  }
-  await resize({ resources: resources('100m', '4Ki') })
-  t.match(await event('sized', 'ResizeError'), /pod memory limit \(4096\) below current usage/)
-})
+if (isRoot || archive)
+  t.test('fsGroup makes a claim writable, and is applied only once', namespaces, async (t) => {
+    const claim = { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }
+    const mounts = { volumeMounts: [{ name: 'v', mountPath: '/v', subPath: 'a/b' }] }
+    const spec = {
+      securityContext: { runAsUser: 1234, fsGroup: 2345 },
+      volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: claim } }],
+      initContainers: [shell('touch /v/key; chmod 600 /v/key', { name: 'i', ...mounts })],
+    }
+    t.equal(await output('claim', shell('stat -c "%u %g %a" /v/key', mounts), spec), '1234 2345 600')
+  })
+
+if (isRoot)
+  t.test('pod-level limits apply to containers and can be resized', namespaces, async (t) => {
+    const resources = (cpu: string, memory: string) => ({ requests: { cpu, memory }, limits: { cpu, memory } })
+    const resize = (spec: Loose) => must(200, 'PATCH', `${podsPath}/sized/resize`, { spec }, 'application/merge-patch+json')
+    const script = 'cd /sys/fs/cgroup; while :; do cat memory.max memory/memory.limit_in_bytes 2>/dev/null; sleep 0.2; done'
+    await create('sized', { resources: resources('200m', '64Mi'), containers: [shell(script)] })
+    for (const [cpu, mebibytes] of [
+      ['200m', 64],
+      ['300m', 96],
+      ['100m', 48],
+    ] as const) {
+      await resize({ resources: resources(cpu, `${mebibytes}Mi`) })
+      await until(`the limit is ${mebibytes}Mi`, async () => (await logs('sized')).endsWith(`${mebibytes * 2 ** 20}\n`))
+      const { status } = await settled('sized', 'resized', (pod) => pod.status.resources?.limits.cpu === cpu)
+      t.match(status, { allocatedResources: { cpu }, containerStatuses: [{ restartCount: 0 }] })
+    }
+    await resize({ resources: resources('100m', '4Ki') })
+    t.match(await event('sized', 'ResizeError'), /pod memory limit \(4096\) below current usage/)
+  })

@@ -3,7 +3,7 @@ import t from 'tap'
 import { type KubeletPorts, kubeletActor } from '../../../src/node/kubelet/actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../../../src/node/kubelet/simulated.js'
 import { createSimulatedForwarder } from '../../../src/node/network/forwarder.js'
-import { createSimulatedMachine, createSimulatedRuntime } from '../../../src/node/runtime/simulated.js'
+import { createSimulatedMachine, createSimulatedRuntime, type SimulatedMachine } from '../../../src/node/runtime/simulated.js'
 import { planCommand } from '../../../src/node/runtime/stages.js'
 import { createWorld } from '../../support/controller-world.js'
 import type { Loose } from '../../support/memory-api.js'
@@ -11,10 +11,11 @@ import { nodeTransport } from '../support/kubelet-world.js'
 
 async function simulate(
   seed: number,
-  scenario: (world: ReturnType<typeof createWorld>, start: () => Promise<() => void>) => Promise<void>,
+  scenario: (world: ReturnType<typeof createWorld>, start: () => Promise<() => void>, machine: SimulatedMachine) => Promise<void>,
 ): Promise<string[]> {
   const world = createWorld(seed)
   const machine = createSimulatedMachine()
+  const random = world.random.fork('runtime')
   const history: string[] = []
   world.api.onChange(({ type, collection, object }) =>
     history.push(
@@ -24,8 +25,7 @@ async function simulate(
   const start = async () => {
     const actor = world.actor('kubelet-n1')
     const ports: KubeletPorts = {
-      runtime: (_, context) =>
-        createSimulatedRuntime({ clock: context.clock, random: context.random.fork('runtime'), node: 'n1', machine }),
+      runtime: () => createSimulatedRuntime({ clock: world.clock, random, node: 'n1', machine }),
       volumes: createSimulatedVolumes,
       prober: createSimulatedProber,
       forwarder: createSimulatedForwarder,
@@ -34,7 +34,7 @@ async function simulate(
     await kubeletActor.init(actor.context, { node: 'n1', runtime: 'sim', directory: '/sim', podCidr: '127.244.1.0/24' }, ports)
     return () => actor.kill()
   }
-  await scenario(world, start)
+  await scenario(world, start, machine)
   world.stop()
   return history
 }
@@ -75,6 +75,7 @@ t.test('what somebody else says of a pod that runs is set right', async (t) => {
     world.api.put('pods', pod('a', {}))
     const readiness: string[] = []
     world.api.onChange(({ object }) => {
+      if (object.kind !== 'Pod') return
       const ready = ((object as Loose).status?.conditions as Loose[] | undefined)?.find(({ type }) => type === 'Ready')?.status
       if (ready !== undefined && ready !== readiness.at(-1)) readiness.push(ready)
     })
@@ -131,7 +132,7 @@ t.test('pods follow a normal life without annotations', async (t) => {
 
 t.test('a kubelet that crashes at any moment loses no pod and starts no container twice', async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
-    await simulate(seed, async (world, start) => {
+    await simulate(seed, async (world, start, machine) => {
       let kill = await start()
       for (let i = 0; i < 4; i++) world.api.put('pods', pod(`p${i}`, {}))
       for (let crash = 0; crash < 4; crash++) {
@@ -145,6 +146,7 @@ t.test('a kubelet that crashes at any moment loses no pod and starts no containe
       if (restarts.some((count) => count !== 0)) t.fail(`restarted without need: ${restarts} (seed ${seed})`)
       await world.run(6_000)
       t.equal(phases(world, 'Running').length, 4)
+      t.equal([...machine.runs.values()].filter(({ state }) => state.type === 'running').length, 4, 'one container per pod')
     })
   }
 })

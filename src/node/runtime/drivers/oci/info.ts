@@ -12,7 +12,7 @@ function missingLimits({ groups, limitsCpu, rootless }: Host): string | undefine
   return `${cause}, so CPU is not limited and memory limits are checked once a second`
 }
 
-function featuresOf(host: Host): RuntimeFeatures {
+export function featuresOf(host: Host): RuntimeFeatures {
   return {
     images: true,
     users: host.uidCount > 1 || noSubordinateIds,

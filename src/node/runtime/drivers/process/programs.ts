@@ -47,6 +47,8 @@ if (ip && process.env.TROUPE_HOST_NETWORK !== '1') {
     const options = normal ? normal[0] : args[0]
     const fix = (o) => {
       if (o.path || o.socketPath) return o
+      // Without root, the API server is reached at the machine's own localhost.
+      if (local.has(o.host) && o.host === process.env.KUBERNETES_SERVICE_HOST && String(o.port) === process.env.KUBERNETES_SERVICE_PORT) return o
       const host = o.host === undefined || local.has(o.host) ? ip : o.host
       const from = o.localAddress === undefined && /^127\./.test(host) ? { localAddress: ip } : {}
       return { ...o, ...from, host }

@@ -1,0 +1,92 @@
+/** The tables in docs/reference/pod-fields.md and images.md are generated from the kubelet's data. UPDATE=1 rewrites them. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { groupVersions } from '../../src/api/generated/group-versions.js'
+import { tables } from '../../src/api/generated/tables.js'
+import { SchemaTable } from '../../src/api/schema/table.js'
+import { gatesOn, gatesWithoutEffect } from '../../src/cluster/arguments/feature-gates.js'
+import { fieldSupport, type Support } from '../../src/node/kubelet/pod-fields.js'
+import { featuresOf as ociFeatures } from '../../src/node/runtime/drivers/oci/info.js'
+import { featuresOf as processFeatures } from '../../src/node/runtime/drivers/process/features.js'
+import { imageTable } from '../../src/node/runtime/images.js'
+import type { Loose } from '../support/memory-api.js'
+
+/** Each runtime's features on ever better hosts. A cell names the first host that has the feature. */
+const ociHosts = {
+  yes: ociFeatures({ rootless: true, uidCount: 1 } as Loose),
+  'root or subuids': ociFeatures({ rootless: true, uidCount: 65_537 } as Loose),
+  cgroups: ociFeatures({ rootless: true, uidCount: 65_537, limitsCpu: true } as Loose),
+  root: ociFeatures({ rootless: false, uidCount: 2 ** 32 - 1, limitsCpu: true } as Loose),
+}
+const processHosts = {
+  yes: processFeatures({ name: 'plain' } as Loose, false),
+  namespaces: processFeatures({ name: 'ns' } as Loose, false),
+  root: processFeatures({ name: 'ns', users: true } as Loose, false),
+  cgroups: processFeatures({ name: 'ns', users: true } as Loose, true),
+}
+
+function cell(hosts: Loose, feature: string, otherwise: string): string {
+  const names = Object.keys(hosts)
+  const needed = names[names.findLastIndex((name) => hosts[name][feature] !== true) + 1]
+  return needed === undefined ? otherwise : needed === 'yes' ? needed : `with ${needed}, else ${otherwise}`
+}
+
+function rowsOf([field, support]: [string, Support]): string[][] {
+  if (typeof support === 'string') return [[`\`${field}\``, 'yes', 'yes', support === 'runtime' ? 'simulated' : 'yes']]
+  return support.map(({ feature, security, values }) => [
+    `\`${field}\`${values ? ` (${values})` : ''}`,
+    cell(ociHosts, feature, security ? 'refused' : 'warning'),
+    cell(processHosts, feature, 'warning'),
+    'simulated',
+  ])
+}
+
+const table = (head: string[], rows: string[][]) => [head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('')
+
+/** Replaces the first table after each heading. */
+function checkPage(name: string, generated: string[][]): void {
+  const path = new URL(`../../../docs/reference/${name}`, import.meta.url)
+  let text = readFileSync(path, 'utf8')
+  for (const [heading, rows] of generated) {
+    const section = new RegExp(`(# ${heading}\\n[^|]*)(?:\\|.*\\n)+`)
+    t.match(text, section, `${name} has a table for ${heading}`)
+    text = text.replace(section, (_, before) => before + rows)
+  }
+  if (process.env['UPDATE']) writeFileSync(path, text)
+  t.equal(readFileSync(path, 'utf8'), text, `${name} is current (UPDATE=1 rewrites it)`)
+}
+
+const schemas = new SchemaTable(tables, groupVersions)
+for (const [type, fields] of Object.entries(fieldSupport)) {
+  const types = type === 'Container' ? [type, 'EphemeralContainer'] : [type]
+  const inSchema = new Set(types.flatMap((each) => [...schemas.object(`io.k8s.api.core.v1.${each}`).fields.keys()]))
+  t.same(Object.keys(fields).sort(), [...inSchema].sort(), `every field of ${type} is classified`)
+}
+t.same(
+  Object.values(gatesWithoutEffect).flatMap((gates) => [...gates].filter((gate) => !gatesOn.has(gate))),
+  [],
+  'every listed gate is on',
+)
+
+checkPage('pod-fields.md', [
+  ...Object.entries(fieldSupport).map(([type, fields]) => [
+    type,
+    table(['Field', '`oci`', '`process`', '`sim`'], Object.entries(fields).flatMap(rowsOf).sort()),
+  ]),
+  [
+    'Feature gates',
+    table(
+      ['Gates', 'Why they have no effect'],
+      Object.entries(gatesWithoutEffect).map(([why, gates]) => [[...gates].join(', '), why]),
+    ),
+  ],
+])
+checkPage('images.md', [
+  [
+    'Stand-in images',
+    table(
+      ['Image', 'What runs'],
+      imageTable.map(({ names, about }) => [`\`${names.join('`, `')}\``, about]),
+    ),
+  ],
+])
