@@ -26,4 +26,4 @@ for (const [path, ok, message, more] of [
   ['/silent', false, 'context deadline exceeded', { timeoutMs: 50 }],
   ['/header', false, 'Invalid character', { headers: [{ name: 'a', value: '\n' }] }],
 ])
-  t.match(await createProber().http({ ...target, path, ...more }), { ok, message }, path)
+  t.test(path, async (t) => t.match(await createProber().http({ ...target, path, ...more }), { ok, message }))
