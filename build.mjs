@@ -58,6 +58,9 @@ function withoutImport(code) {
   return inserted(code, 'Module', places)
 }
 
+/** One non-ASCII character, which esbuild leaves in comments and regular expressions, doubles the memory that each thread needs for the source. */
+const asciiOnly = (code) => code.replace(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
 let failed = 0
 await Promise.all(
   sources.map(async (file) => {
@@ -115,7 +118,7 @@ await Promise.all(
         logLevel: 'error',
       })
       if (isActor(file)) {
-        writeFileSync(target, withoutImport(readFileSync(target, 'utf8')))
+        writeFileSync(target, asciiOnly(withoutImport(readFileSync(target, 'utf8'))))
         writeCode(resolve(target))
       }
     } catch {

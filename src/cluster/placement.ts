@@ -36,16 +36,16 @@ export function withPlacement(
   const isLarge = nodes.length > isolatedNodesMax && sharedThreads?.length !== 0
   const shared = [...(sharedThreads ?? []), ...(isLarge ? nodeRoles : [])]
   let nodeActors = 0
-  return mapWorkers(tree, (spec) => {
-    const { start } = spec
+  return mapWorkers(tree, (given) => {
+    const { start } = given
+    // A simulated node has no traffic to forward, and each proxy would watch every Node, Service and EndpointSlice.
+    const spec: WorkerSpec = runtime === 'sim' && start.role === 'proxy' ? { ...given, onDemand: 'dormant' } : given
     if (matchesActor(processes, start)) return { ...spec, start: { ...start, placement: { type: 'process' } } }
     if (!canShare(start) || !matchesActor(shared, start)) return spec
     const leaf = nodeRoles.includes(start.role)
     const thread = leaf ? `nodes-${1 + Math.floor(nodeActors++ / actorsPerThread)}` : 'control-plane'
     return {
       ...spec,
-      // A simulated node has no traffic to forward, and each proxy would watch every Node, Service and EndpointSlice.
-      ...(start.role === 'proxy' ? { onDemand: 'dormant' } : {}),
       start: { ...start, leaf, heapMiB: sharedHeapMiB, placement: { type: 'shared', thread } },
     }
   })

@@ -3,7 +3,7 @@
  * thread, or a process. The host sees no difference: a vessel is opened, it can be ended at once, and it tells of its end.
  */
 import { fileURLToPath } from 'node:url'
-import { Worker } from 'node:worker_threads'
+import { type ResourceLimits, Worker } from 'node:worker_threads'
 import type { ExitReason, StartSpec } from '../host.js'
 import { isBundle } from './bundle.js'
 import type { FromCarrier, ToCarrier } from './carrier.js'
@@ -34,6 +34,11 @@ const bundleEntry = new URL('./bundle-entry.cjs', import.meta.url)
 /** How long after the last start spares are made: they must not slow down who is needed now. */
 const spareAfterMs = 1_000
 
+/** Under load V8 grows every thread's young generation to 48 MiB. Only the busiest threads gain from that. */
+function limitsOf(heapMiB: number, isBusy: boolean): ResourceLimits {
+  return { maxOldGenerationSizeMb: heapMiB, ...(isBusy ? {} : { maxYoungGenerationSizeMb: 12 }) }
+}
+
 export function createVessels({ entryOf, heapMiBDefault, spares: wanted = {} }: VesselsOptions): Vessels {
   const shared = new Map<string, SharedThread>()
   let spares: { readonly entry: string; readonly heapFloorMiB: number; readonly worker: Worker }[] = []
@@ -44,8 +49,8 @@ export function createVessels({ entryOf, heapMiBDefault, spares: wanted = {} }: 
   let making: Worker | undefined
   let isClosed = false
 
-  const carrier = (name: string, heapMiB: number) =>
-    new Worker(carrierEntry, { name, workerData: name, ...clean(), resourceLimits: { maxOldGenerationSizeMb: heapMiB } })
+  const carrier = (name: string, limits: ResourceLimits) =>
+    new Worker(carrierEntry, { name, workerData: name, ...clean(), resourceLimits: limits })
 
   const forget = (name: string, thread: SharedThread) => {
     if (shared.get(name) === thread) shared.delete(name)
@@ -56,7 +61,7 @@ export function createVessels({ entryOf, heapMiBDefault, spares: wanted = {} }: 
     const entry = Object.keys(wanted).find((one) => spares.filter((spare) => spare.entry === one).length < (wanted[one] ?? 0))
     if (!entry || making || isClosed) return
     const heapFloorMiB = heapFloors.get(entry) ?? 0
-    const worker = withHeapFloor(heapFloorMiB, () => carrier(`spare ${entry}`, heapMiBDefault))
+    const worker = withHeapFloor(heapFloorMiB, () => carrier(`spare ${entry}`, limitsOf(heapMiBDefault, heapFloorMiB > 0)))
     making = worker
     worker.unref()
     const drop = () => {
@@ -93,7 +98,7 @@ export function createVessels({ entryOf, heapMiBDefault, spares: wanted = {} }: 
       const entry = entryOf(spec.entry)
       if (spec.placement?.type === 'shared') {
         const { thread: name } = spec.placement
-        const thread = shared.get(name) ?? new SharedThread(name, carrier(name, heapMiB), (gone) => forget(name, gone))
+        const thread = shared.get(name) ?? new SharedThread(name, carrier(name, limitsOf(heapMiB, true)), (gone) => forget(name, gone))
         shared.set(name, thread)
         return thread.seat(entry.href, start, events)
       }
@@ -106,7 +111,7 @@ export function createVessels({ entryOf, heapMiBDefault, spares: wanted = {} }: 
           workerData: start,
           transferList,
           ...clean(),
-          resourceLimits: { maxOldGenerationSizeMb: heapMiB },
+          resourceLimits: limitsOf(heapMiB, heapFloorMiB > 0),
         })
       const spare = takeSpare(spec)
       const worker = spare ?? withHeapFloor(heapFloorMiB, own)
