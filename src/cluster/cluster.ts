@@ -94,6 +94,7 @@ export interface Cluster extends AsyncDisposable {
 const apiServerCrashesMax = 3
 /** How long a cluster may take to become ready. */
 const startTimeoutMs = 60_000
+const startTimeoutMsPerNode = 250
 
 /**
  * Starts a cluster; ready to use when it resolves. Rejects with a CodedError (ClusterErrorCode), having cleaned up.
@@ -234,7 +235,7 @@ class Run {
           signal,
           onProgress: (step, done, of) => this.#progress({ step, done, of }),
         },
-        startTimeoutMs,
+        startTimeoutMs + startTimeoutMsPerNode * this.#settings.nodes.length,
       ),
     ].map((part) =>
       part.catch((error) => {

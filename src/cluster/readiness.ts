@@ -1,12 +1,13 @@
-/**
- * When a cluster is ready to use: its API says so, its nodes are Ready, and the default service account is there. And when
- * it is no more: /readyz tells load balancers first.
- */
+/** A cluster is ready when its API server is, its nodes are Ready, and the default ServiceAccount exists. */
 
+import type { Node } from '../api/types/core-v1.js'
 import type { ApiServerProtocol } from '../apiserver/protocol.js'
 import { type Clock, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
+import { createLogger } from '../base/log.js'
+import { createRandom } from '../base/random.js'
 import type { Client } from '../client/client.js'
+import { createReflector, type ReflectorSink } from '../client/reflector.js'
 import { nodes, serviceAccounts } from '../client/resources.js'
 import type { Transport } from '../client/transport.js'
 import type { Context } from '../kernel/context.js'
@@ -32,7 +33,7 @@ export async function untilReady(readiness: Readiness, timeoutMs: number): Promi
   const { transport, client, clock, signal, onProgress } = readiness
   let waitedMs = 0
   const until = async (what: string, check: () => Promise<boolean>): Promise<void> => {
-    let last = 'no answer yet'
+    let last = 'no response yet'
     for (;;) {
       signal.throwIfAborted()
       const began = clock.monotonic()
@@ -53,12 +54,15 @@ export async function untilReady(readiness: Readiness, timeoutMs: number): Promi
     return status === 200
   })
   onProgress('api', 1, 1)
-  await until('the nodes are not ready', async () => {
-    const { items } = await client.list(nodes, { resourceVersion: '0', signal })
-    const ready = items.filter((node) => node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
-    onProgress('nodes', ready.length, readiness.nodes)
-    return ready.length >= readiness.nodes
-  })
+  if (readiness.nodes === 0) onProgress('nodes', 0, 0)
+  else {
+    const done = new AbortController()
+    const ready = watchReadyNodes(readiness, done.signal)
+    await until('the nodes are not ready', async () => {
+      onProgress('nodes', ready.size, readiness.nodes)
+      return ready.size >= readiness.nodes
+    }).finally(() => done.abort())
+  }
   if (!readiness.accounts) return
   await until('the default service account is missing', async () => {
     await client.get(serviceAccounts, 'default', { namespace: 'default', signal })
@@ -66,7 +70,27 @@ export async function untilReady(readiness: Readiness, timeoutMs: number): Promi
   })
 }
 
-/** Tells the API servers that they will be stopped, and gives who asks them this long to turn to others. */
+/** The names of the Ready nodes, kept current until `signal`. Polling a list of a thousand nodes would slow their start. */
+function watchReadyNodes({ client, clock }: Readiness, signal: AbortSignal): ReadonlySet<string> {
+  const ready = new Set<string>()
+  const note = ({ metadata, status }: Node, exists: boolean): void => {
+    if (exists && status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True')) ready.add(metadata.name)
+    else ready.delete(metadata.name)
+  }
+  const sink: ReflectorSink<Node> = {
+    listing: () => ready.clear(),
+    replace(items) {
+      for (const node of items) note(node, true)
+    },
+    apply: (type, node) => note(node, type !== 'DELETED'),
+    bookmark() {},
+  }
+  const log = createLogger('cluster', clock.now, () => {})
+  void createReflector({ client, resource: nodes, sink, clock, random: createRandom('readiness'), log, signal }).run()
+  return ready
+}
+
+/** Makes /readyz fail on every API server, and gives load balancers `leaveMs` to notice. */
 export async function leave(context: Context, leaveMs = 0): Promise<void> {
   if (leaveMs === 0) return
   for (const { role, name } of context.running()) if (role === 'apiserver') context.actor<ApiServerProtocol>(name).cast('leave', {})

@@ -360,11 +360,11 @@ class Actor implements RunningActor, SessionHost {
         ? 'data'
         : 'credited'
     if (isCausing(envelope) && this.#poison.blocks(envelope)) {
-      const message = `Cannot take the message: this same ${envelope.method} crashed "${this.#self.name}" before, it is parked`
+      const message = `Message rejected: an identical ${envelope.method} message crashed "${this.#self.name}" and is parked`
       return this.#refuse(session, envelope, 'poison', { code: 'PoisonMessage', message })
     }
     if (this.#mailbox.offer({ session, envelope }, lane)) return this.#pump()
-    const message = `Cannot take the message: the mailbox of "${this.#self.name}" is full`
+    const message = `Message rejected: the mailbox of "${this.#self.name}" is full`
     this.#refuse(session, envelope, 'overloaded', { code: 'Overloaded', message })
   }
 

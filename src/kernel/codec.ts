@@ -36,7 +36,7 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array<ArrayBuffer> {
     throw new CodedError('BadMessage', `Cannot encode a message: ${messageOf(error)}`)
   }
   if (packed.byteLength >= limits.messageBytesMax)
-    throw new CodedError('BadMessage', `Cannot send a message: ${packed.byteLength} bytes are more than ${limits.messageBytesMax}`)
+    throw new CodedError('BadMessage', `Cannot send a message: ${packed.byteLength} bytes exceed the limit of ${limits.messageBytesMax}`)
   const { clock } = envelope.trace
   const end = headBytes + packed.byteLength
   const frame = new Uint8Array(end + clockBytes(clock))
@@ -62,7 +62,7 @@ export function decodeEnvelope(frame: Uint8Array): Envelope {
     throw new CodedError('BadMessage', `Cannot decode a message: ${messageOf(error)}`)
   }
   const envelope = envelopeOf(fields, readClock(frame, end))
-  if (!envelope) throw new CodedError('BadMessage', 'Cannot decode a message: it is no envelope')
+  if (!envelope) throw new CodedError('BadMessage', 'Cannot decode a message: invalid envelope')
   return envelope
 }
 

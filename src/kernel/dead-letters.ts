@@ -43,7 +43,7 @@ export interface DeadLetters {
 }
 
 export function createDeadLetters(metrics: Metrics, now: () => number, kept = 64): DeadLetters {
-  const counter = metrics.counter('troupe_dead_letters_total', 'Messages that nobody acted on, by reason')
+  const counter = metrics.counter('troupe_dead_letters_total', 'Undeliverable messages, by reason')
   const counts: Record<string, number> = {}
   const ring: DeadLetter[] = []
   let next = 0

@@ -110,7 +110,7 @@ export class Session {
     if (!call) return false
     this.#calls.delete(id)
     this.#post({ type: 'cancel', id, trace: this.#host.tracer.send() })
-    settle(call, () => call.reject(new CodedError(code, `Cannot tell the outcome of ${call.method} of "${this.peerName}": ${message}`)))
+    settle(call, () => call.reject(new CodedError(code, `Unknown outcome of the ${call.method} call to "${this.peerName}": ${message}`)))
     return true
   }
 
@@ -165,14 +165,14 @@ export class Session {
         const call = this.#calls.get(id)
         if (!call || !this.#calls.delete(id)) return
         this.#post({ type: 'cancel', id, trace: this.#host.tracer.send() })
-        settle(call, () => call.reject(new CodedError(code, `Cannot tell the outcome of ${method} of "${this.peerName}": ${why}`)))
+        settle(call, () => call.reject(new CodedError(code, `Unknown outcome of the ${method} call to "${this.peerName}": ${why}`)))
       }
       const onAbort = () => giveUp('Cancelled', 'cancelled')
       signal?.addEventListener('abort', onAbort, { once: true })
       this.#calls.set(id, {
         resolve,
         reject,
-        timer: this.#host.after(timeoutMs, () => giveUp('DeadlineExceeded', `no answer within ${Math.round(timeoutMs)} ms`)),
+        timer: this.#host.after(timeoutMs, () => giveUp('DeadlineExceeded', `no response within ${Math.round(timeoutMs)} ms`)),
         unlisten: () => signal?.removeEventListener('abort', onAbort),
         method,
         at: this.#host.now(),

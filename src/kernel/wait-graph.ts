@@ -59,12 +59,25 @@ export function createWaitGraph(
     gone(cycle: readonly Wait[]): void
   },
 ): WaitGraph {
-  const edges = new Map<string, { readonly incarnation: number; readonly waits: readonly Edge[] }>()
+  const edges = new Map<string, { readonly incarnation: number; readonly callees: ReadonlySet<string>; readonly waits: readonly Edge[] }>()
   const known = new Map<string, Cycle>()
   let reports = 0
   const plain = ({ caller, callee, method, id, since }: Edge): Wait => ({ caller, callee, method, id, ageMs: monotonic() - since })
 
-  function look(): void {
+  function waitsForItself(name: string): boolean {
+    const reached = new Set([name])
+    for (const caller of reached)
+      for (const callee of edges.get(caller)?.callees ?? []) {
+        if (callee === name) return true
+        reached.add(callee)
+      }
+    return false
+  }
+
+  /** Searches only if `changed` is or was on a cycle: a thousand kubelets may be waiting for a slow API server. */
+  function look(changed: string): void {
+    const wasOnCycle = [...known.values()].some((cycle) => cycle.edges.some(({ caller }) => caller === changed))
+    if (!wasOnCycle && !waitsForItself(changed)) return
     const found = findCycles((name) => edges.get(name)?.waits ?? [], [...edges.keys()].sort())
     const keys = new Set(found.map(keyOf))
     for (const [key, cycle] of known)
@@ -91,14 +104,15 @@ export function createWaitGraph(
       else
         edges.set(name, {
           incarnation,
+          callees: new Set(waits.map(({ callee }) => callee)),
           waits: waits.map(({ ageMs, ...wait }) => ({ ...wait, caller: name, since: monotonic() - ageMs, reportedAt: reports })),
         })
-      look()
+      look(name)
     },
     forget({ name, incarnation }) {
       if (edges.get(name)?.incarnation !== incarnation) return
       edges.delete(name)
-      look()
+      look(name)
     },
     waits: () => [...edges.values()].flatMap(({ waits }) => waits.map(plain)),
     cycles: () => [...known.values()].filter(({ told }) => told).map((cycle) => cycle.edges.map(plain)),

@@ -14,7 +14,7 @@ function createHost() {
   return createThreadHost({
     entryOf: (entry) => new URL(`../support/actors/${entry}.js`, import.meta.url),
     seed: '1',
-    watchdog: { hangMs: 500 },
+    watchdog: { hangMs: 1_000 },
     heapMiBDefault: 64,
   })
 }

@@ -30,6 +30,7 @@ export interface EchoProtocol extends Protocol {
     read: { params: { to: string; items: number; of: number; credit?: number }; result: { items: number[]; end?: string } }
     casts: { params: Record<string, never>; result: unknown[] }
     clock: { params: Record<string, never>; result: { clock: number } }
+    problem: { params: { message?: string }; result: null }
     sent: { params: Record<string, never>; result: number }
   }
   casts: { note: unknown }
@@ -110,6 +111,7 @@ export const echoActor: Behaviour<EchoProtocol, { initFails?: boolean; initTakes
         },
         casts: () => notes,
         clock: () => ({ clock: context.clock.now() }),
+        problem: ({ message }) => context.problem?.('test', message) ?? null,
         sent: () => sent,
       },
       casts: { note: (params) => void notes.push(params) },

@@ -104,7 +104,7 @@ export function checkTree(root: SupervisorSpec): void {
     for (const { minMs, maxMs, jitter } of [spec.backoff, spec.degradedRetry ?? degradedRetry])
       if (minMs < 0 || maxMs < minMs || jitter < 0 || jitter > 1) refuse(spec.name, 'a backoff is out of range')
     if ((spec.strategy === 'simple-one-for-one') !== (spec.template !== undefined))
-      refuse(spec.name, 'a template is what simple-one-for-one has, and nobody else')
+      refuse(spec.name, 'a template is required with simple-one-for-one and not allowed otherwise')
     if (spec.template && spec.children.length > 0) refuse(spec.name, 'children of simple-one-for-one are started later')
     for (const child of spec.children) check(child, spec)
   }

@@ -345,7 +345,11 @@ class Thread implements Incarnation, Member {
 
   /** Its actor is no more, though the thread may be. Why may be known only with the thread's exit code. */
   #dead(): void {
-    if (this.#reason) this.#over(1)
+    if (!this.#reason || this.#isOver) return
+    // It is leaving by itself, so it is no longer hung. The long limit covers a thread that hangs on its way out.
+    this.#ending.get(hungEndMs)?.cancel()
+    if (this.#vessel) this.#askToEnd(this.#vessel, hangMsDefault)
+    this.#over(1)
   }
 
   #over(code: number): void {

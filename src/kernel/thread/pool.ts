@@ -42,7 +42,7 @@ export function createJobPool({
   let closed = false
   return {
     async run(job, params, signal) {
-      if (waiting.length >= queueMax) throw new CodedError('Overloaded', `Cannot run "${job}": ${queueMax} jobs wait already`)
+      if (waiting.length >= queueMax) throw new CodedError('Overloaded', `Cannot run "${job}": ${queueMax} jobs are already queued`)
       if (running < threadsMax) running++
       else await new Promise<void>((resolve) => waiting.push(resolve))
       try {

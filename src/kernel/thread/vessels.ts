@@ -158,8 +158,8 @@ class SharedThread {
     })
     worker.on('exit', (code) => {
       gone(this)
-      const why = this.#culprit ? `"${this.#culprit}" did not end by itself` : 'it ended'
-      const reason: ExitReason = { type: 'killed', message: `the thread "${this.#name}" that it shared is gone: ${why}` }
+      const why = this.#culprit ? `"${this.#culprit}" did not respond to a kill` : 'the thread exited'
+      const reason: ExitReason = { type: 'killed', message: `its shared thread "${this.#name}" ended: ${why}` }
       for (const { events } of [...this.#seats.values()]) events.exit(code || 1, reason)
       this.#seats.clear()
     })
