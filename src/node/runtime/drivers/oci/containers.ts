@@ -1,6 +1,7 @@
 /** The OCI runtime's pods and containers. */
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import type { ImageStore } from '../../../../images/types.js'
@@ -52,8 +53,10 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const { engines, groups } = this.#host
     const id = randomBytes(32).toString('hex')
     const engine = engines.find((name) => name === config.runtimeHandler) ?? engines[0]
-    const network = config.hostNetwork ? await this.#network.nodeNamespace(config.node) : undefined
-    const pause = await startPause(this.#host, { id, engine, config, network })
+    // The namespace is passed by descriptor, because runc refuses a path with a comma.
+    const node = config.hostNetwork ? await open(await this.#network.nodeNamespace(config.node)) : undefined
+    const network = node && `/proc/${process.pid}/fd/${node.fd}`
+    const pause = await startPause(this.#host, { id, engine, config, network }).finally(() => node?.close())
     const sandbox: OciSandbox = { id, config, createdAt: Date.now(), ready: true, engine, pause, ownedVolumes: new Set() }
     try {
       await this.#network.attach(id, config, pause.pid)
