@@ -58,7 +58,8 @@ async function measure(archive: string): Promise<void> {
   await openImageStore().import(archive)
   const cluster = await createCluster({ runtime: 'oci' })
   const api = apiOf(cluster.kubeconfig)
-  const figure = (what: string, unit: 'ms' | 'MiB', samples: number[]) => report({ bench: 'oci', what: `${what} (${cluster.runtime.detail})`, unit }, samples)
+  const figure = (what: string, unit: 'ms' | 'MiB', samples: number[]) =>
+    report({ bench: 'oci', what: `${what} (${cluster.runtime.detail})`, unit }, samples)
   try {
     const startPod = await podStarter(api)
     figure("the cluster's first pod, which unpacks the image", 'ms', [await startPod('first')])

@@ -58,7 +58,10 @@ t.test('forbidden user namespaces', { skip: missingForOci() }, async (t) => {
 
 t.test('subuid files and stop signals', async (t) => {
   const text = 'other:1:5\nme:100:10\nme:105:10\n# comment\n1000:200:20\nme:300:0\n'
-  t.same(parseIdRanges(text, ['me', '1000']).map(Object.values), [[100, 10], [200, 20]])
+  t.same(parseIdRanges(text, ['me', '1000']).map(Object.values), [
+    [100, 10],
+    [200, 20],
+  ])
   t.same(['SIGQUIT', 'int', '9', 'SIGRTMIN+3', 'SIGRTMAX-1'].map(signalNumber), [3, 2, 9, 37, 63])
   t.throws(() => signalNumber('SIGSOON'), /invalid stop signal/)
 })
