@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
+import { relayedSocket } from '../../../kernel/drivers/relayed-socket.js'
 import { type Dial, dialHost } from '../../network/drivers/dial.js'
 import type { Address } from '../../network/protocol.js'
 import type { Answer, HttpRequest, Prober } from '../probes.js'
@@ -106,7 +107,7 @@ function healthCheckRequest(service: string): Buffer {
 async function checkGrpc(connect: Connect, { host, port, service }: Address & { readonly service: string }): Promise<Answer> {
   const http2 = await import('node:http2')
   const socket = await connect({ host, port })
-  const session = http2.connect(`http://${host}:${port}`, { createConnection: () => socket }).on('error', () => {})
+  const session = http2.connect(`http://${host}:${port}`, { createConnection: () => relayedSocket(socket) }).on('error', () => {})
   try {
     const stream = session.request({
       ':method': 'POST',
