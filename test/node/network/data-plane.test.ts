@@ -2,7 +2,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, symlinkSync } from 'node:fs'
-import { createServer } from 'node:http'
+import { createServer } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
@@ -17,6 +17,7 @@ import { hostSockets as host } from '../../../src/node/network/drivers/relay.js'
 import { openRouter } from '../../../src/node/network/drivers/router.js'
 import { dnsPod, policyRules } from '../../../src/node/proxy/policy-table.js'
 import { serviceRules } from '../../../src/node/proxy/service-table.js'
+import { certifyLocalhost } from '../../../src/node/runtime/drivers/process/agnhost/localhost.js'
 import { enterOwnNetwork } from '../../support/own-network.js'
 
 const outside = '198.51.100.1'
@@ -259,14 +260,16 @@ t.test('hostPorts last as long as the sandbox', async (t) => {
 t.test('the control plane reaches pods', async (t) => {
   await serve(c, 'private', 82, '127.0.0.1')
   t.equal(await text(await network.dial({ sandbox: 'c', host: 'localhost', port: 82 })), 'private 127.0.0.1')
-  const echo = createServer((request, response) => request.pipe(response.setHeader('connection', 'close')))
+  const pair = certifyLocalhost()
+  const echo = createServer(pair, (request, response) => request.pipe(response.setHeader('connection', 'close')))
   const listener = await c.listen({ host: c.ip, port: 83 })
   listener.unref().on('connection', (socket) => echo.emit('connection', socket))
   const outbound = createOutbound(createAgents(controlPlaneDialer(config)))
   const body = 'x'.repeat(3 << 20)
-  const post = (port) =>
-    outbound.request({ url: 'http://hook.other.svc' }, { method: 'POST', body, at: { host: c.ip, port }, timeoutMs: 20_000 })
+  const post = (port, name = 'localhost') =>
+    outbound.request({ url: `https://${name}`, ca: pair.cert }, { method: 'POST', body, at: { host: c.ip, port }, timeoutMs: 20_000 })
   t.equal((await post(83)).body.length, body.length)
+  await t.rejects(post(83, 'hook.other.svc'), { details: { reason: /x509: certificate is valid for localhost/ } })
   await t.rejects(post(82), { details: { reason: `dial tcp ${c.ip}:82: connect: connection refused` } })
 })
 
