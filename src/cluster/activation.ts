@@ -1,6 +1,7 @@
 /** Adds on-demand activation to the controllers of a supervision tree. See docs/internals/supervision.md. */
-import { triggersOf } from '../controllers/framework/activation/triggers.js'
+
 import type { WorkerSpec } from '../kernel/supervision/child-spec.js'
+import { triggersOf } from './controller-triggers.js'
 
 /** These have work in every new cluster, so they load while the API server starts. */
 const activeAtStart = ['root-ca-certificate-publisher-controller', 'clusterrole-aggregation-controller']

@@ -55,9 +55,9 @@ export const layers: Readonly<Record<string, Layer>> = {
     faces: ['store', 'apiserver', 'node'],
     // The runtime server is a process of the cluster's, like its threads; its launcher is all the cluster knows of it.
     // Whether an etcd of one's own answers is found out before anything is started that needs it.
-    // The controllers' triggers are data that decides which of them start dormant.
+    // The activator's configuration is typed by trigger.ts.
     also: [
-      '^src/controllers/framework/activation/triggers[.]ts$',
+      '^src/controllers/framework/activation/trigger[.]ts$',
       '^src/node/runtime/drivers/(keep-server|process/launch|oci/(launch|probe))[.]ts$',
       '^src/etcd/drivers/client[.]ts$',
     ],

@@ -4,8 +4,8 @@
  * - the garbage collector watches every resource, as its triggers would have to;
  * - Pods are refused in a new namespace until the ServiceAccount controller has acted, so it must not be late.
  */
-import * as api from '../../../client/resources.js'
-import type { Trigger } from './trigger.js'
+import * as api from '../client/resources.js'
+import type { Trigger } from '../controllers/framework/activation/trigger.js'
 
 const anyChange = 'metadata.resourceVersion'
 const exists = (...resources: api.ResourceType[]): Trigger[] => resources.map((resource) => ({ resource }))
