@@ -1,7 +1,8 @@
 /** The address plan of a cluster on the oci runtime, and each component's part of it. These addresses exist only in the cluster's namespaces. */
 import { type Cidr, cidrContains, formatIp, parseCidr } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
-import { networkSocketOf, type PodNetworkConfig } from '../node/network/protocol.js'
+import { networkSocketOf } from '../base/network-socket.js'
+import type { PodNetworkConfig } from '../node/network/protocol.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 

@@ -106,6 +106,3 @@ export interface NetworkClient {
 
 /** How the control plane reaches pods: through the pod network's socket, or by a port map (drivers/port-map.ts). */
 export type PodRoute = { readonly socket: string; readonly ranges: readonly string[] } | { readonly portMap: string }
-
-/** The network's socket lies beside the runtime server's. */
-export const networkSocketOf = (runtimeSocket: string): string => `${runtimeSocket}.net`

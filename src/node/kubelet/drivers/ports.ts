@@ -1,10 +1,10 @@
 /** The real ports of a kubelet, as its configuration asks for them. */
 
+import { networkSocketOf } from '../../../base/network-socket.js'
 import { connectNetwork } from '../../network/drivers/client.js'
 import { loopbackDialer, nodeDialer } from '../../network/drivers/dial.js'
 import { createUserspaceForwarder } from '../../network/drivers/userspace.js'
 import { createSimulatedForwarder } from '../../network/forwarder.js'
-import { networkSocketOf } from '../../network/protocol.js'
 import { openRuntime } from '../../runtime/drivers/catalog.js'
 import type { KubeletPorts } from '../actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'

@@ -1,8 +1,8 @@
 /** The Runtime port for the OCI runtime. Pods are not reachable from the kubelet's network namespace, so connections are tunnelled. */
 import { once } from 'node:events'
 import { CodedError, messageOf } from '../../../../base/errors.js'
+import { networkSocketOf } from '../../../../base/network-socket.js'
 import { dialPodNetwork } from '../../../network/drivers/client.js'
-import { networkSocketOf } from '../../../network/protocol.js'
 import type { Runtime } from '../../runtime.js'
 import { connectionOf, connectRuntime, type RuntimeClientOptions } from '../client.js'
 
