@@ -6,17 +6,13 @@
 
 import { type CompiledOpenApi, compileOpenApi } from '../api/openapi/compile.js'
 import { builtinRegistry, type ServedApis } from '../api/registry.js'
-import { unreachable } from '../base/assert.js'
-import { joinBytes } from '../base/bytes.js'
-import { CodedError, messageOf } from '../base/errors.js'
-import type { Behaviour, Instance, Received } from '../kernel/behaviour.js'
-import type { Stream } from '../kernel/stream.js'
+import { messageOf } from '../base/errors.js'
+import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import { createStoreClient } from '../store/client.js'
 import { networkPolicyWarning } from './admission/network-policy-warning.js'
 import { authenticationConfig, frontProxyOf } from './aggregation/authentication-config.js'
 import { createAudit } from './audit/audit.js'
 import { createSecretTokens } from './authn/secret-tokens.js'
-import { userOfSender } from './authn/sender.js'
 import { bootstrapPolicy, dnsPolicy, podNetworkPolicy } from './authz/bootstrap-policy.js'
 import { escalationPlugin } from './authz/escalation-plugin.js'
 import { defaultStorageClass } from './bootstrap/default-storage-class.js'
@@ -24,12 +20,13 @@ import type { ApiServerConfig } from './config.js'
 import { flowControlObjects } from './flowcontrol/bootstrap-objects.js'
 import { type ProcessUsage, storedBytes } from './metrics/gauges.js'
 import { accessWebhooks, type ExtraPorts, shownSettings, storeInTheClear, tokenAuthenticators } from './optional-features.js'
+import { answerCall, answerStream } from './pipeline/actor-requests.js'
 import { withBrowserHeaders } from './pipeline/cors.js'
 import { createFront, createIdentity, type Identity } from './pipeline/front.js'
 import type { Pipeline } from './pipeline/pipeline.js'
 import type { CreateCrypto } from './ports/crypto.js'
-import type { CreateHeaderCompression, Incoming, Listener, Reply } from './ports/listener.js'
-import type { ApiFrame, ApiRequest, ApiResponse, ApiServerProtocol } from './protocol.js'
+import type { CreateHeaderCompression, Listener } from './ports/listener.js'
+import type { ApiServerProtocol } from './protocol.js'
 import type { AccessQuestion } from './resource/resources.js'
 import { createResources, type ResourceSettings } from './resource/resources.js'
 
@@ -144,80 +141,6 @@ function instance(
       open: (request, stream, received) => answerStream(pipeline, request, stream, received),
     },
   }
-}
-
-async function answerCall(pipeline: Pipeline, request: ApiRequest, received: Received): Promise<ApiResponse> {
-  const reply = await pipeline.serveAs(userOfSender(received.from), incomingOf(request, received))
-  if (reply.type === 'stream') {
-    const parts: Uint8Array[] = []
-    for await (const chunk of reply.chunks) parts.push(bytesOf(chunk))
-    return { status: reply.status, headers: flat(reply.headers), body: joinBytes(parts) }
-  }
-  if (reply.type === 'cut') throw connectionBroken()
-  if (reply.type === 'whole') return { status: reply.status, headers: flat(reply.headers), body: bytesOf(reply.body) }
-  return { status: 400, headers: { 'content-type': 'text/plain' }, body: bytesOf('Upgrade requests have no meaning here\n') }
-}
-
-async function answerStream(pipeline: Pipeline, request: ApiRequest, stream: Stream<unknown, ApiFrame>, received: Received): Promise<void> {
-  const gone = new AbortController()
-  void stream.closed.then(() => gone.abort())
-  const reply = await pipeline.serveAs(userOfSender(received.from), incomingOf(request, { ...received, signal: gone.signal }))
-  switch (reply.type) {
-    case 'whole':
-      await stream.send({ head: { status: reply.status, headers: flat(reply.headers) } })
-      return stream.send({ bytes: bytesOf(reply.body) })
-    case 'stream':
-      await stream.send({ head: { status: reply.status, headers: flat(reply.headers) } })
-      for await (const chunk of reply.chunks) await stream.send({ bytes: bytesOf(chunk) })
-      return
-    case 'cut':
-      throw connectionBroken()
-    case 'websocket':
-    case 'raw':
-      return stream.send({ head: { status: 400, headers: {} } })
-    default:
-      return unreachable(reply)
-  }
-}
-
-function incomingOf(
-  { method, path, headers = {}, body = noBytes }: ApiRequest,
-  { from, signal }: Pick<Received, 'from' | 'signal'>,
-): Incoming {
-  const abort = new AbortController()
-  if (signal.aborted) abort.abort()
-  else signal.addEventListener('abort', () => abort.abort(), { once: true })
-  return {
-    method,
-    url: path,
-    headers,
-    values: (name) => (headers[name] === undefined ? [] : headers[name].split(',').map((one) => one.trim())),
-    body: () => Promise.resolve(body),
-    async *bodyStream() {
-      yield body
-    },
-    remote: from.name,
-    actor: from,
-    local: 'cast',
-    signal: abort.signal,
-    abort: () => abort.abort(),
-  }
-}
-
-/** To the cast a broken connection is what the server's death looks like: nobody knows what came of the request. */
-function connectionBroken(): CodedError {
-  return new CodedError('ActorDown', 'Cannot tell the outcome of the request: the connection broke')
-}
-
-const noBytes = new Uint8Array(0)
-const encoder = new TextEncoder()
-
-function bytesOf(text: string | Uint8Array): Uint8Array {
-  return typeof text === 'string' ? encoder.encode(text) : text
-}
-
-function flat(headers: Extract<Reply, { type: 'whole' }>['headers']): Record<string, string> {
-  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, typeof value === 'string' ? value : value.join(', ')]))
 }
 
 function resourceSettings(

@@ -12,6 +12,9 @@ import type { EncryptionSettings } from './encryption/protocol.js'
 import type { FlowControlSettings } from './flowcontrol/protocol.js'
 import type { NamedCertificate } from './ports/listener.js'
 
+/** With the value 'true', JSON watch events come without managedFields. */
+export const omitManagedFieldsHeader = 'troupe-omit-managed-fields'
+
 /** One request in HTTP's terms. Header names are lower case. */
 export interface ApiRequest {
   readonly method: string
@@ -27,14 +30,14 @@ export interface ApiResponse {
   readonly body: Uint8Array
 }
 
-/** One frame of a streaming answer: first the head, then bytes. A watch sends one or more whole events a frame. */
+/** One frame of a streaming answer: first the head, then bytes. A watch sends whole events unless they exceed a frame. */
 export type ApiFrame =
   | { readonly head: { readonly status: number; readonly headers: Readonly<Record<string, string>> } }
   | { readonly bytes: Uint8Array }
 
 export interface ApiServerProtocol extends Protocol {
   calls: {
-    /** A request with a whole answer. HTTP errors are answers, not failures. */
+    /** A request with a whole answer. HTTP errors are responses. Fails with 'ResponseTooLarge' if it does not fit a message: use `open`. */
     request: { params: ApiRequest; result: ApiResponse }
   }
   casts: {

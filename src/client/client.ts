@@ -3,8 +3,10 @@
  * server answers with a Status that is not success is thrown as ApiError; what has no answer is the Transport's CodedError. Read next:
  * reflector.ts.
  */
+
 import { exactJson, parseExact } from '../api/codec/exact-json.js'
 import { ApiError, type Status } from '../api/meta/status.js'
+import { omitManagedFieldsHeader } from '../apiserver/protocol.js'
 import { type Clock, sleep } from '../base/clock.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
 import { apiErrorOf } from './status-error.js'
@@ -45,6 +47,8 @@ export interface ListOptions extends CallOptions {
 
 export interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue' | 'resourceVersionMatch'> {
   readonly allowWatchBookmarks?: boolean
+  /** Lets the server leave managedFields out of events. */
+  readonly omitManagedFields?: boolean
   readonly timeoutSeconds?: number
 }
 
@@ -188,8 +192,9 @@ export function createClient({ transport, clock, userAgent }: ClientConfig): Cli
         ...(options.timeoutSeconds === undefined ? {} : { timeoutSeconds: String(options.timeoutSeconds) }),
       }
       const accept = options.metadataOnly ? { accept: metadataOnlyAccept.object } : {}
+      const omit = options.omitManagedFields ? { [omitManagedFieldsHeader]: 'true' } : {}
       const answer = await transport.open(
-        { method: 'GET', path: withQuery(pathOf(resource, options.namespace), query), headers: { ...headers, ...accept } },
+        { method: 'GET', path: withQuery(pathOf(resource, options.namespace), query), headers: { ...headers, ...accept, ...omit } },
         options.signal ? { signal: options.signal } : {},
       )
       if (answer.status !== 200) throw decodeError(answer.status, await collect(answer.chunks))

@@ -87,6 +87,7 @@ export function createInformer<T extends ApiObject>(
     clock: context.clock,
     random: context.random,
     log: context.log,
+    problem: (key, message) => context.problem?.(key, message),
     signal: options.signal ? AbortSignal.any([context.signal, options.signal]) : context.signal,
     ...(options.select ? { select: options.select } : {}),
     sink: {
@@ -98,7 +99,11 @@ export function createInformer<T extends ApiObject>(
         listSeen = listsAsked
         const kept = new Set(items.map(keyOf))
         for (const object of cache.list()) if (!kept.has(keyOf(object))) remove(keyOf(object))
-        for (const object of items) if (cache.get(keyOf(object))?.metadata.resourceVersion !== object.metadata.resourceVersion) put(object)
+        for (const object of items) {
+          const known = cache.get(keyOf(object))?.metadata
+          // A restored store reuses resourceVersions.
+          if (known?.resourceVersion !== object.metadata.resourceVersion || known?.uid !== object.metadata.uid) put(object)
+        }
         for (const resolve of waiting.splice(0)) resolve()
       },
       apply(type, object, at) {

@@ -15,6 +15,7 @@
  *
  * client-go tools/cache/reflector.go. Read next: informer.ts.
  */
+
 import { assert } from '../base/assert.js'
 import { type Clock, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
@@ -24,8 +25,9 @@ import { createBackoff } from './backoff.js'
 import type { Client, ListOptions } from './client.js'
 import { type ApiObject, compareResourceVersions, type ResourceType } from './resources.js'
 import { isExpired } from './status-error.js'
+import { createStuckReport } from './stuck-report.js'
 
-/** Objects asked for in one page of a list, so that no answer outgrows a message. */
+/** Objects in one page of a list. For actors the server also bounds a page in bytes. */
 const pageItems = 500
 /** Seconds after which the server ends a watch: this plus up to as much again (reflector.go minWatchTimeout). */
 const watchSecondsMin = 300
@@ -47,6 +49,8 @@ export interface ReflectorOptions<T extends ApiObject> {
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
+  /** Context.problem: called while listing or watching keeps failing, and with undefined afterwards. */
+  readonly problem?: ((key: string, message: string | undefined) => void) | undefined
   /** Ends the reflector. */
   readonly signal: AbortSignal
 }
@@ -63,6 +67,9 @@ export interface Reflector {
 export function createReflector<T extends ApiObject>(options: ReflectorOptions<T>): Reflector {
   const { client, resource, select = {}, sink, clock, random, log, signal } = options
   const backoff = createBackoff(random, { firstMs: 20, maxMs: 30_000 })
+  const name = [resource.resource, resource.group].filter(Boolean).join('.')
+  const key = ['informer', name, select.namespace, select.labelSelector, select.fieldSelector].filter(Boolean).join(' ')
+  const stuck = createStuckReport(clock, (cause) => options.problem?.(key, cause && `Cannot list and watch ${name}: ${cause}`))
   let position = ''
   let watching: AbortController | undefined
   let relistWanted = true
@@ -80,7 +87,10 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
       let resourceVersion = ''
       do {
         const page = await client.list(resource, { ...select, limit: pageItems, ...(token ? { continue: token } : {}), signal })
-        for (const item of page.items) items.push(item)
+        for (const item of page.items) {
+          delete item.metadata.managedFields
+          items.push(item)
+        }
         resourceVersion = page.resourceVersion
         token = page.continue
       } while (token !== '')
@@ -99,9 +109,11 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
       ...select,
       resourceVersion: position,
       allowWatchBookmarks: true,
+      omitManagedFields: true,
       timeoutSeconds: watchSecondsMin + random.below(watchSecondsMin),
       signal: AbortSignal.any([signal, watching.signal]),
     })
+    stuck.watchOpened()
     const openedAt = clock.monotonic()
     let seen = 0
     for await (const { type, object } of events) {
@@ -110,7 +122,9 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
       advance(resourceVersion)
       if (type === 'BOOKMARK') sink.bookmark(resourceVersion)
       else sink.apply(type, object, resourceVersion)
-      if (++seen === 1) backoff.reset()
+      if (++seen > 1) continue
+      backoff.reset()
+      stuck.clear()
     }
     if (watching.signal.aborted) return
     // A server that accepts watches only to end them must not be hammered.
@@ -125,12 +139,16 @@ export function createReflector<T extends ApiObject>(options: ReflectorOptions<T
           if (relistWanted) await list()
           await watch()
         } catch (error) {
-          if (signal.aborted) return
-          if (watching?.signal.aborted && relistWanted) continue
+          if (signal.aborted) break
+          const wasInterrupted = watching?.signal.aborted && relistWanted
+          watching = undefined
+          if (wasInterrupted) continue
+          stuck.failed(error)
           if (isExpired(error)) relistWanted = true
           else log.debug('watch broken', { resource: resource.resource, position, error: messageOf(error) })
           await sleep(clock, backoff.next(), signal).catch(() => undefined)
         }
+      stuck.clear()
     },
     relist() {
       relistWanted = true

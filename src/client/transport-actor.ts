@@ -6,6 +6,7 @@
  */
 
 import type { ApiFrame, ApiServerProtocol } from '../apiserver/protocol.js'
+import { joinBytes } from '../base/bytes.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, codeOf } from '../base/errors.js'
 import type { Context } from '../kernel/context.js'
@@ -42,11 +43,30 @@ export function createActorTransport(context: Context): Transport {
       try {
         return await server().call('request', params, { timeoutMs: Math.max(1, left), signal })
       } catch (error) {
+        if (codeOf(error) === 'ResponseTooLarge' && params.method === 'GET') return streamed(params, signal, deadline)
         moveOn(asked, error)
         const delay = backoff.next()
         if (!isRetryable(params, codeOf(error)) || clock.monotonic() + delay >= deadline) throw error
         await (asked === name ? serverOrDelay(context, name, delay, signal) : sleep(clock, 1, signal))
       }
+    }
+  }
+
+  /** Reads a response that is too large for one message. */
+  async function streamed(params: ApiRequest, signal: AbortSignal, deadline: number): Promise<ApiResponse> {
+    const late = new AbortController()
+    const timer = clock.after(Math.max(1, deadline - clock.monotonic()), () =>
+      late.abort(new CodedError('DeadlineExceeded', `Timed out reading ${params.path}`)),
+    )
+    const either = AbortSignal.any([signal, late.signal])
+    try {
+      const { chunks, ...head } = await open(params, { signal: either })
+      const parts: Uint8Array[] = []
+      for await (const chunk of chunks) parts.push(chunk)
+      either.throwIfAborted()
+      return { ...head, body: joinBytes(parts) }
+    } finally {
+      timer.cancel()
     }
   }
 

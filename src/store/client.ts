@@ -30,12 +30,17 @@ export interface StoreCallOptions {
   readonly signal?: AbortSignal
 }
 
+export interface RangeOptions extends StoreCallOptions {
+  /** Returns only what fits into one message, with `more` set if that is not all. */
+  readonly onePage?: boolean
+}
+
 export interface StoreClient {
   /**
    * Repeated on another replica until `timeoutMs` (default 10 s) when a replica dies, falls silent or knows no leader. Answers too
    * large for one message are joined from several reads of the same revision.
    */
-  range(params: RangeParams, options?: StoreCallOptions): Promise<RangeResult>
+  range(params: RangeParams, options?: RangeOptions): Promise<RangeResult>
   /**
    * Repeated only when it is certain that nothing was written ('NoLeader', 'ActorNotRunning', 'Overloaded'). Rejects
    * with an error whose outcome is unknown (isOutcomeUnknown, 'LeaderChanged') when it may have been.
@@ -116,7 +121,7 @@ export function createStoreClient(context: Context, replicas: readonly string[])
   )
 
   return {
-    range: (params, options = {}) => readPages(params, (page) => readOnce(page, options)),
+    range: (params, options = {}) => (options.onePage ? readOnce(params, options) : readPages(params, (page) => readOnce(page, options))),
     txn: (params, options = {}) => ask((ref, callOptions) => ref.call('txn', params, callOptions), options, isRefusal),
     readRevision,
     async compact(revision) {

@@ -28,12 +28,17 @@ const lengthDelimited = (number: number): number => (number << 3) | 2
 const envelopeEnd = new Uint8Array([lengthDelimited(3), 0, lengthDelimited(4), 0])
 
 /** A whole body: the magic, then runtime.Unknown around one message, which is given in parts. */
-export function envelopeOf({ apiVersion, kind }: TypeMeta, ...message: readonly Uint8Array[]): Uint8Array {
+export function envelopeOf(type: TypeMeta, ...message: readonly Uint8Array[]): Uint8Array {
+  const size = message.reduce((sum, { length }) => sum + length, 0)
+  return joinBytes([envelopeHead(type, size), ...message, envelopeEnd])
+}
+
+function envelopeHead({ apiVersion, kind }: TypeMeta, messageBytes: number): Uint8Array {
   const head = protobuf.Writer.create()
   for (const byte of protobufMagic) head.uint32(byte)
   head.uint32(lengthDelimited(1)).fork().uint32(lengthDelimited(1)).string(apiVersion).uint32(lengthDelimited(2)).string(kind).ldelim()
-  head.uint32(lengthDelimited(2)).uint32(message.reduce((sum, { length }) => sum + length, 0))
-  return joinBytes([head.finish(), ...message, envelopeEnd])
+  head.uint32(lengthDelimited(2)).uint64(messageBytes)
+  return head.finish()
 }
 
 /** A message as one field of another. */
@@ -43,6 +48,18 @@ export function fieldOf(number: number, message: Uint8Array): Uint8Array {
 
 /** The body of a list: every kind of list has its metadata as field 1 and its items as field 2. */
 export function listOf(type: TypeMeta, metadata: ListMeta, items: readonly Uint8Array[]): Uint8Array {
+  const list = listWriter(metadata)
+  for (const item of items) list.uint32(lengthDelimited(2)).bytes(item)
+  return envelopeOf(type, list.finish())
+}
+
+/** What goes before and after the items of a streamed list. `itemBytes` is the total size of their fields. */
+export function listFrame(type: TypeMeta, metadata: ListMeta, itemBytes: number): { head: Uint8Array; tail: Uint8Array } {
+  const start = listWriter(metadata).finish()
+  return { head: joinBytes([envelopeHead(type, start.length + itemBytes), start]), tail: envelopeEnd }
+}
+
+function listWriter(metadata: ListMeta): protobuf.Writer {
   const list = protobuf.Writer.create()
   list.uint32(lengthDelimited(1)).fork()
   list.uint32(lengthDelimited(1)).string('')
@@ -50,8 +67,7 @@ export function listOf(type: TypeMeta, metadata: ListMeta, items: readonly Uint8
   list.uint32(lengthDelimited(3)).string(metadata.continue ?? '')
   if (metadata.remainingItemCount !== undefined) list.uint32(4 << 3).int64(metadata.remainingItemCount)
   list.ldelim()
-  for (const item of items) list.uint32(lengthDelimited(2)).bytes(item)
-  return envelopeOf(type, list.finish())
+  return list
 }
 
 /** One event of a watch: its length in four bytes, then metav1.WatchEvent with a whole body in it. */

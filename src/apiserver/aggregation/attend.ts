@@ -70,7 +70,8 @@ export function attendApiServices(world: World, options: AttendOptions): void {
     missing.set(name, since)
     return Math.min(againMs, Math.max(retryMs, now - since))
   })
-  lookup.subscribe(apiServices, ({ type, object, previous }) => {
+  lookup.subscribe(apiServices, ({ type, object, previous: decodePrevious }) => {
+    const previous = decodePrevious?.()
     const { spec } = object as APIService
     // Its status is what is written here.
     if (type !== 'DELETED' && spec?.service && JSON.stringify(spec) !== JSON.stringify(previous?.spec)) due.add(object.metadata.name)

@@ -14,6 +14,7 @@ import type { Attributes, Authorizer } from '../authz/authorizer.js'
 import type { Annotate, Answer, ApiCall, User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
 import type { ByteDuplex, Incoming, MessageSocket, Reply } from '../ports/listener.js'
+import { isLarge } from '../response/list-stream.js'
 import type { AuditEvent, AuditObjectReference, AuditUser } from './event.js'
 import type { AuditVerdict } from './policy.js'
 import type { AuditStage } from './protocol.js'
@@ -80,6 +81,8 @@ export class Trail {
     if (!this.#wants('RequestResponse')) return
     if (answer.type === 'object') this.#response = answer.served.object
     else if (answer.type === 'status') this.#response = answer.status
+    // A streamed list is too large to hold decoded.
+    else if (answer.type === 'list' && isLarge(answer.items)) this.annotate('audit.k8s.io/truncated', 'true')
     else if (answer.type === 'list')
       this.#response = { kind: `${answer.kind.kind}List`, apiVersion: this.#apiVersion(), items: answer.items.map(({ object }) => object) }
   }

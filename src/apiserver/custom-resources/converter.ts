@@ -2,6 +2,7 @@
  * Custom resources between their versions where a webhook converts them (apiextensions-apiserver's pkg/apiserver/conversion).
  * What is stored is shown in another version only after it was asked for: who presents items has them prepared first.
  */
+
 import { fillDefaults } from '../../api/custom/defaults.js'
 import { pruneNulls, pruneUnknown } from '../../api/custom/prune.js'
 import type { CustomVersions } from '../../api/custom/versions.js'
@@ -12,6 +13,7 @@ import { messageOf } from '../../base/errors.js'
 import type { Ids } from '../../base/ids.js'
 import type { CallWebhook, Review } from '../egress/webhook-client.js'
 import { fromStorage, toStorage } from '../resource/conversion.js'
+import { cacheLimits } from '../watch-cache/limits.js'
 import type { StoredItem } from '../watch-cache/stored-item.js'
 
 export interface Converter {
@@ -66,12 +68,14 @@ export function createConverter({ call, ids }: { readonly call: CallWebhook; rea
     const due = items.filter((item) => !item.isIn(to))
     if (due.length === 0) return undefined
     return (async () => {
-      const converted = await convert(
-        due.map(({ object }) => object),
-        to,
-        versions,
-      )
-      for (const [i, item] of due.entries()) item.keepView(to, converted[i] as KubeObject, kind.schema)
+      for (const batch of batchesOf(due)) {
+        const converted = await convert(
+          batch.map(({ object }) => object),
+          to,
+          versions,
+        )
+        for (const [i, item] of batch.entries()) item.keepView(to, converted[i] as KubeObject, kind.schema)
+      }
     })()
   }
 
@@ -89,6 +93,20 @@ export function createConverter({ call, ids }: { readonly call: CallWebhook; rea
       return to.versions?.webhook ? into(copy, apiVersionOf(to), to.versions) : fromStorage(to, toStorage(from, copy))
     },
   }
+}
+
+/** Bounds the size of one ConversionReview. */
+function* batchesOf(items: readonly StoredItem[]): Generator<StoredItem[]> {
+  const batch: StoredItem[] = []
+  let bytes = 0
+  for (const item of items) {
+    batch.push(item)
+    bytes += item.size
+    if (bytes < cacheLimits.chunkBytes) continue
+    yield batch.splice(0)
+    bytes = 0
+  }
+  if (batch.length > 0) yield batch
 }
 
 interface Response {

@@ -8,6 +8,8 @@ import type { Headers, Outlet } from './outlet.js'
 /** Bodies over this many bytes are compressed for who asks for it (apiserver writers.go defaultGzipThresholdBytes). */
 const gzipFromBytes = 128 * 1024
 const gzipLevel = 1
+/** A watch with a backlog yields to other requests after this many chunks. */
+const chunksPerTurn = 16
 const pack = promisify(gzip)
 
 /** Writes a reply that is no upgrade; a stream until it ends, the client is gone or the server is `closing`. */
@@ -64,7 +66,8 @@ function sendFeed(
     const send = (): void => {
       if (isOver) return
       try {
-        for (;;) {
+        for (let sent = 0; ; sent++) {
+          if (sent === chunksPerTurn) return wake()
           if (closing.aborted) return end('finish')
           if (incoming.signal.aborted) return end('cut')
           const next = chunks.take(wake)

@@ -1,6 +1,8 @@
 /** One request on its way through the pipeline. A class, so that what few requests need is made only when it is asked for. */
+
 import type { Timer } from '../../base/clock.js'
 import type { Incoming } from '../ports/listener.js'
+import { cacheLimits } from '../watch-cache/limits.js'
 import type { Annotate, ApiCall, PathTarget, ResourceTarget, User, Waits } from './request.js'
 
 export class Call implements ApiCall {
@@ -31,6 +33,10 @@ export class Call implements ApiCall {
 
   get headers(): Readonly<Record<string, string>> {
     return this.#incoming.headers
+  }
+
+  get pageBytesMax(): number | undefined {
+    return this.#incoming.actor && cacheLimits.actorPageBytesMax
   }
 
   get upgradable(): boolean {

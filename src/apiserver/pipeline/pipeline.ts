@@ -27,7 +27,9 @@ import type { ApiFaultStage } from '../faults/stage.js'
 import type { FlowControl } from '../flowcontrol/control.js'
 import type { RequestMetrics } from '../metrics/requests.js'
 import type { Incoming, Reply, Serve } from '../ports/listener.js'
-import { type Encoded, type Encoding, encodeList, encodeObject, encodeStatus, includeObjectOf } from '../response/encoding.js'
+import { omitManagedFieldsHeader } from '../protocol.js'
+import { type Encoded, type Encoding, encodeList, encodeObject, encodeStatus, includeObjectOf, streamList } from '../response/encoding.js'
+import { isLarge } from '../response/list-stream.js'
 import { negotiate, negotiateError } from '../response/negotiation.js'
 import type { ProtobufEncoder } from '../response/protobuf-encoding.js'
 import { EncodedWatch, messagesOf, watchContentType } from '../response/watch-encoding.js'
@@ -206,7 +208,8 @@ async function handle(options: PipelineOptions, asked: Asked): Promise<Reply> {
     ...negotiated,
     builtIn,
     include: negotiated.transform?.as === 'Table' ? includeObjectOf(query) : 'Metadata',
-    now: () => options.context.clock.now(),
+    clock: options.context.clock,
+    omitsManagedFields: incoming.headers[omitManagedFieldsHeader] === 'true',
     toYaml,
     protobuf: options.protobuf,
     failed: (error) => logBug(options.context, incoming, error),
@@ -286,7 +289,7 @@ function attributesOf(info: RequestInfo, user: User, query: URLSearchParams): At
 }
 
 function jsonEncoding({ context: { clock }, protobuf }: PipelineOptions): Encoding {
-  return { format: 'json', pretty: false, include: 'Metadata', builtIn: true, now: () => clock.now(), toYaml, protobuf, failed: () => {} }
+  return { format: 'json', pretty: false, include: 'Metadata', builtIn: true, clock, toYaml, protobuf, failed: () => {} }
 }
 
 function finish(answer: Answer, encoding: Encoding, { incoming, headers, trail }: Asked, warnings: readonly string[]): Reply {
@@ -296,7 +299,7 @@ function finish(answer: Answer, encoding: Encoding, { incoming, headers, trail }
     case 'object':
       return wholeReply(encodeObject(answer, encoding), headers)
     case 'list':
-      return wholeReply(encodeList(answer, encoding), headers)
+      return listReply(answer, encoding, headers)
     case 'status':
       return wholeReply(encodeStatus(answer.status, encoding), headers)
     case 'watch':
@@ -315,6 +318,12 @@ function finish(answer: Answer, encoding: Encoding, { incoming, headers, trail }
 function wholeReply({ status, contentType, body }: Encoded, headers: Headers): Reply {
   headers['content-type'] = contentType
   return { type: 'whole', status, headers, body }
+}
+
+function listReply(answer: Extract<Answer, { type: 'list' }>, encoding: Encoding, headers: Headers): Reply {
+  if (!isLarge(answer.items)) return wholeReply(encodeList(answer, encoding), headers)
+  const { contentType, chunks } = streamList(answer, encoding)
+  return { type: 'stream', status: 200, headers: { ...headers, 'content-type': contentType }, chunks }
 }
 
 /** A watch goes over a WebSocket to who asks for one, a message an event. */

@@ -69,17 +69,21 @@ export interface ApiCall {
   readonly annotate?: Annotate | undefined
   /** Absent where nobody measures. */
   readonly waits?: Waits | undefined
+  /** A page of a list ends after this many bytes, even if that is short of its limit. */
+  readonly pageBytesMax?: number | undefined
   /** Set by the door when the connection can be taken over (WebSocket): see Answer 'connect'. */
   readonly upgradable: boolean
 }
 
-/** An object as it is served: with resourceVersion; encoded at most once, whoever reads it. */
+/** An object as it is served: with its resourceVersion. */
 export interface Served {
   readonly object: KubeObject
   /** Compact JSON of `object`. */
-  readonly json: () => string
+  json(): string
   /** That of its metadata, where it can be had without parsing. */
-  readonly metadataJson?: () => string
+  metadataJson?(): string
+  /** Bytes of its stored JSON, if it is stored. */
+  readonly size?: number
 }
 
 export interface ServedEvent {

@@ -127,5 +127,6 @@ function unknownOutcome(): ApiError {
 
 function failure({ resource, action }: Write, error: CodedError): ApiError {
   if (error.code === 'InvalidRequest') return new ApiError(500, '', `etcdserver: ${error.message}`)
+  if (error.code === 'NoSpace') return new ApiError(500, '', 'etcdserver: mvcc: database space exceeded')
   return serverTimeout(resource, action, 1)
 }

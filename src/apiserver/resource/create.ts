@@ -158,9 +158,10 @@ export async function dryItem(world: World, { kind, namespace }: ResourceTarget,
   return revision === 0 ? withoutRevision(present(kind, item)) : present(kind, item)
 }
 
-function withoutRevision({ object, json }: Served): Served {
+function withoutRevision(served: Served): Served {
+  const { object } = served
   const { resourceVersion: _none, ...metadata } = object.metadata
-  return { object: { ...object, metadata }, json: () => json().replace(/"resourceVersion":"0",?/, '') }
+  return { object: { ...object, metadata }, json: () => served.json().replace(/"resourceVersion":"0",?/, '') }
 }
 
 /** The 409 for a name that is taken; it says so when the object there is on its way out. */

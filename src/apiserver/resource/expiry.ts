@@ -45,11 +45,20 @@ export async function expireEvents(options: {
   }
 }
 
+/** Saves decoding every Event in each sweep. */
+const lastWrites = new WeakMap<StoredItem, number>()
+
+function isOver(item: StoredItem, before: number): boolean {
+  const time = lastWrites.get(item) ?? lastWriteOf(item)
+  lastWrites.set(item, time)
+  return time <= before
+}
+
 /** An event lives from its last write; a series that goes on goes on living. */
-function isOver({ object }: StoredItem, before: number): boolean {
+function lastWriteOf({ object }: StoredItem): number {
   const { metadata, lastTimestamp, series } = object as typeof object & { lastTimestamp?: string; series?: { lastObservedTime?: string } }
   const times = [metadata.creationTimestamp, lastTimestamp, series?.lastObservedTime].map((text) => (text ? (parseTime(text) ?? 0) : 0))
-  return Math.max(...times) <= before
+  return Math.max(...times)
 }
 
 /** All of them, unless one was written meanwhile: then the next sweep looks again. */

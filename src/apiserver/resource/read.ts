@@ -4,18 +4,21 @@
  *   unset        the newest state: the store tells its revision, the watch cache answers when it is there
  *   0            whatever the watch cache has
  *   N            as N or newer; waits up to 3 s
- *   N, Exact     as it was at N, also with a limit and no match; and the later pages of a list: the watch cache when nothing
- *                changed since, else the store
+ *   N, Exact     as it was at N, also with a limit and no match; and the later pages of a list: the watch cache while its
+ *                history reaches back to N, else the store
  */
+
 import type { Kind } from '../../api/kind.js'
 import { type ApiError, badRequest, expired, type GroupResource, notFound, timeout } from '../../api/meta/status.js'
 import { isPathSegmentName } from '../../api/validation/names.js'
+import type { Clock } from '../../base/clock.js'
 import { codeOf } from '../../base/errors.js'
 import type { StoreClient } from '../../store/client.js'
 import { prefixEnd } from '../../store/client.js'
 import type { KeyValue } from '../../store/protocol.js'
 import type { Converter } from '../custom-resources/converter.js'
 import type { Answer, ResourceTarget, Served } from '../pipeline/request.js'
+import { createPacer } from '../watch-cache/pacer.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { decodeContinue, encodeContinue } from './continue-token.js'
@@ -32,6 +35,7 @@ const storePageKeysMax = 10_000
 /** Who asks; the signal is looked at only when there is something to wait for, because making one costs. */
 export interface Caller {
   readonly signal: AbortSignal
+  readonly pageBytesMax?: number | undefined
 }
 
 export interface Selected {
@@ -72,19 +76,19 @@ interface Page {
 export interface ReaderOptions {
   readonly watchCache: WatchCache
   readonly store: StoreClient
+  readonly clock: Clock
   readonly converter: Pick<Converter, 'prepare'>
 }
 
-export function createReader({ watchCache, store, converter }: ReaderOptions): Reader {
+export function createReader({ watchCache, store, converter, clock }: ReaderOptions): Reader {
   const until = async (revision: number, caller: Caller | undefined): Promise<void> => {
-    if (watchCache.revision >= revision) return
+    if (watchCache.has(revision)) return
     if (!(await watchCache.reached(revision, freshnessTimeoutMs, caller?.signal))) throw tooLarge(revision, watchCache.revision)
   }
 
   const fresh = async (resourceVersion: string, caller?: Caller): Promise<void> => {
     if (resourceVersion === '0') return
-    // Without the caller's signal, so that all who ask now share one round.
-    const wanted = resourceVersion === '' ? await store.readRevision() : parseResourceVersion(resourceVersion)
+    const wanted = resourceVersion === '' ? await watchCache.storeRevision() : parseResourceVersion(resourceVersion)
     await until(wanted, caller)
   }
 
@@ -149,35 +153,37 @@ export function createReader({ watchCache, store, converter }: ReaderOptions): R
       await fresh(options.resourceVersion, caller)
       if (options.resourceVersion === '0') limit = 0
     }
-    if (request.selection.readsObject) await prepareAll(request)
     if (revision === 0) return cachePage(request, from, watchCache.revision, limit)
     await until(revision, caller)
-    if (resourceCache.changed <= revision && revision >= Math.max(resourceCache.start, watchCache.compacted))
-      return cachePage(request, from, revision, limit)
+    if (revision >= Math.max(resourceCache.start, watchCache.compacted)) return cachePage(request, from, revision, limit)
     return storePage(request, from, revision, limit)
   }
 
-  /** Until all that the watch cache has now can be read. */
-  const prepareAll = async ({ target: { kind }, prefix }: Request): Promise<void> => {
-    const pending = (): Promise<void> | undefined => converter.prepare(kind, watchCache.resource(kind).range(prefix, prefixEnd(prefix)))
-    for (let next = pending(); next; next = pending()) await next
-  }
-
-  /** From the watch cache, whose state is that at `revision`. */
-  const cachePage = ({ target, selection, prefix }: Request, from: string, revision: number, limit: number): Page => {
-    const resourceCache = watchCache.resource(target.kind)
-    if (selection.name !== undefined && from === prefix && (target.namespace !== '' || !target.kind.namespaced)) {
-      const item = resourceCache.get(`${prefix}${selection.name}`)
-      return { items: item && selection.matches(item) ? [item] : [], revision, remaining: 0 }
-    }
-    const all = resourceCache.range(from, prefixEnd(prefix))
-    if (limit === 0 || (selection.everything && all.length <= limit))
-      return { items: selection.everything ? all : all.filter(selection.matches), revision, remaining: 0 }
+  const cachePage = async (
+    { target, selection, prefix, caller }: Request,
+    from: string,
+    revision: number,
+    limit: number,
+  ): Promise<Page> => {
+    const isOne = selection.name !== undefined && from === prefix && (target.namespace !== '' || !target.kind.namespaced)
+    const [first, end] = isOne ? [`${prefix}${selection.name}`, `${prefix}${selection.name}\0`] : [from, prefixEnd(prefix)]
+    const all = watchCache.resource(target.kind).rangeAt(first, end, revision)
+    if (limit === 0 && selection.everything) return { items: all, revision, remaining: 0 }
+    if (selection.readsObject) await converter.prepare(target.kind, all)
+    const pace = createPacer(clock)
     const items: StoredItem[] = []
-    let at = 0
-    for (; at < all.length && items.length < limit; at++) if (selection.matches(all[at] as StoredItem)) items.push(all[at] as StoredItem)
-    if (at >= all.length) return { items, revision, remaining: 0 }
-    return { items, revision, last: (all[at - 1] as StoredItem).key, remaining: all.length - at }
+    let bytes = 0
+    for (let at = 0; at < all.length; at++) {
+      const item = all[at] as StoredItem
+      const pause = pace(item.size)
+      if (pause) await pause
+      if (!selection.matches(item)) continue
+      items.push(item)
+      bytes += item.size
+      const remaining = all.length - at - 1
+      if (remaining > 0 && isFull(items.length, bytes, limit, caller)) return { items, revision, last: item.key, remaining }
+    }
+    return { items, revision, remaining: 0 }
   }
 
   /** From the store's past. Throws 410 when it is compacted. */
@@ -185,20 +191,27 @@ export function createReader({ watchCache, store, converter }: ReaderOptions): R
     const { target, selection, prefix, options } = request
     const resourceCache = watchCache.resource(target.kind)
     const items: StoredItem[] = []
+    let bytes = 0
     let key = from
     let size = limit > 0 ? Math.max(limit, selection.everything ? limit : storePageKeysMin) : storePageKeysMax
     for (;;) {
       const result = await store
-        .range({ key, end: prefixEnd(prefix), revision, limit: size }, request.caller ? { signal: request.caller.signal } : {})
+        .range(
+          { key, end: prefixEnd(prefix), revision, limit: size },
+          { onePage: true, ...(request.caller ? { signal: request.caller.signal } : {}) },
+        )
         .catch((error: unknown) => {
           throw codeOf(error) === 'Compacted' ? compacted(options, from.slice(prefix.length)) : error
         })
       for (const [i, keyValue] of result.items.entries()) {
         const item = itemOf(target.kind, keyValue, resourceCache.get(keyValue.key))
         if (item && selection.readsObject) await converter.prepare(target.kind, [item])
-        if (item && selection.matches(item)) items.push(item)
+        if (item && selection.matches(item)) {
+          items.push(item)
+          bytes += item.size
+        }
         const remaining = result.count - i - 1
-        if (limit > 0 && items.length === limit && remaining > 0) return { items, revision, last: keyValue.key, remaining }
+        if (isFull(items.length, bytes, limit, request.caller) && remaining > 0) return { items, revision, last: keyValue.key, remaining }
       }
       const last = result.items.at(-1)
       if (!result.more || !last) return { items, revision, remaining: 0 }
@@ -211,10 +224,15 @@ export function createReader({ watchCache, store, converter }: ReaderOptions): R
   const itemOf = (kind: Kind, { key, value, modRevision }: KeyValue, known: StoredItem | undefined): StoredItem | undefined => {
     if (known?.revision === modRevision) return known
     const place = splitKey(key.slice(prefixOf(kind).length), kind.namespaced)
-    return place && new StoredItem({ key, ...place }, modRevision, value, watchCache.resource(kind).form)
+    return place && new StoredItem({ key, ...place }, modRevision, new Uint8Array(value), watchCache.resource(kind).form)
   }
 
   return { fresh, get, list, select }
+}
+
+/** A page may be shorter than its limit, but a list without a limit is never paged. */
+function isFull(count: number, bytes: number, limit: number, caller: Caller | undefined): boolean {
+  return limit > 0 && (count >= limit || bytes >= (caller?.pageBytesMax ?? Number.POSITIVE_INFINITY))
 }
 
 /** Whether the state at that revision is wanted: also what a limit means beside a resourceVersion, from before there was a match to say it. */

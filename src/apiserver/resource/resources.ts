@@ -39,6 +39,8 @@ import type { StoredKind } from '../metrics/gauges.js'
 import type { Handler } from '../pipeline/request.js'
 import type { Outbound } from '../ports/outbound.js'
 import { createLookup } from '../watch-cache/cache-lookup.js'
+import { DecodedCache } from '../watch-cache/decoded-cache.js'
+import { cacheLimits } from '../watch-cache/limits.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { createWatchCache, type WatchCache } from '../watch-cache/watch-cache.js'
 import { createCommitter } from './commit.js'
@@ -97,6 +99,7 @@ export function createResources(options: ResourcesOptions): Resources {
   const { context, store, registry, settings = {} } = options
   const freeze = settings.freeze ?? false
   const serviceCidrs = settings.serviceCidrs ?? ['10.96.0.0/16']
+  const decoded = new DecodedCache(cacheLimits.decodedBytesMax)
   const formOf = ({ storage, kind, storedAs }: StorageOf): Form => ({
     // Asked for each time: a custom resource's definition may give it another schema.
     get versions() {
@@ -108,12 +111,14 @@ export function createResources(options: ResourcesOptions): Resources {
       return kind && storedAs ? registry.schemaOf({ ...storedAs, kind }) : undefined
     },
     freeze,
+    // The registry holds every definition's schema anyway.
+    decoded: kind === 'CustomResourceDefinition' ? undefined : decoded,
   })
   const watchCache = createWatchCache({ context, store, formOf })
   // The webhooks' client looks up Services, which are read like everything else.
   const call: CallWebhook = (request) => callWebhook(request)
   const converter = createConverter({ call, ids: context.ids })
-  const reader = createReader({ watchCache, store, converter })
+  const reader = createReader({ watchCache, store, converter, clock: context.clock })
   const lookup = createLookup({ watchCache, reader, registry })
   const authorize = options.authorize ?? (() => true)
   const callWebhook = createWebhookClient({ outbound: options.outbound, lookup, random: context.random.fork('webhooks') })

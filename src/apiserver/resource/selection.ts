@@ -11,6 +11,8 @@ export interface Selection {
   readonly everything: boolean
   /** The one name that can match, when a field selector says so. */
   readonly name: string | undefined
+  /** The one node whose Pods can match. */
+  readonly nodeName: string | undefined
   /** Whether it reads the object as it is presented. */
   readonly readsObject: boolean
   readonly matches: (item: StoredItem) => boolean
@@ -23,12 +25,15 @@ export function selectionOf(kind: Kind, labelSelector: string, fieldSelector: st
   return {
     everything: judged.length === 0 && labels.length === 0,
     readsObject: terms.some((term) => term.field !== 'metadata.name' && term.field !== 'metadata.namespace'),
+    nodeName: isPod(kind) ? requiredFieldValue(terms, 'spec.nodeName') : undefined,
     name: requiredFieldValue(terms, 'metadata.name'),
     matches: (item) =>
       judged.every(({ term, read }) => (read(item) === term.value) === term.equal) &&
-      (labels.length === 0 || matchesLabels(labels, item.object.metadata.labels)),
+      (labels.length === 0 || matchesLabels(labels, item.labels)),
   }
 }
+
+const isPod = ({ group, kind }: Kind): boolean => group === '' && kind === 'Pod'
 
 function parsed(labelSelector: string, fieldSelector: string): { terms: FieldSelector; labels: LabelRequirement[] } {
   try {
@@ -45,6 +50,7 @@ function parsed(labelSelector: string, fieldSelector: string): { terms: FieldSel
 function fieldReader(kind: Kind, name: string): (item: StoredItem) => string {
   const selectable = kind.strategy.selectableFields
   if (name === 'metadata.name') return (item) => item.name
+  if (name === 'spec.nodeName' && isPod(kind)) return (item) => item.nodeName
   // A kind that says nothing about fields takes both names, whatever its scope.
   if (name === 'metadata.namespace' && (kind.namespaced || !selectable)) return (item) => item.namespace
   if (!selectable) throw badRequest(`"${name}" is not a known field selector: only "metadata.name", "metadata.namespace"`)

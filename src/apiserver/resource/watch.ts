@@ -18,9 +18,11 @@ import { prefixEnd } from '../../store/client.js'
 import type { Converter } from '../custom-resources/converter.js'
 import { type ApiServerMutant, mutated } from '../mutants.js'
 import type { Answer, ResourceTarget, ServedEvent } from '../pipeline/request.js'
+import { cacheLimits } from '../watch-cache/limits.js'
 import type { CacheEvent, Follower, ResourceCache } from '../watch-cache/resource-cache.js'
 import { type StoredItem, serve } from '../watch-cache/stored-item.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
+import type { IndexKey } from '../watch-cache/watcher-index.js'
 import { prefixOf } from './keys.js'
 import { type ListOptions, parseListOptions, parseResourceVersion } from './list-options.js'
 import { present } from './present.js'
@@ -81,7 +83,8 @@ interface Following {
 }
 
 interface Beginning {
-  readonly snapshot: readonly StoredItem[]
+  /** Emptied when it is read, so that a long watch does not keep old objects alive. */
+  readonly snapshot: StoredItem[]
   readonly revision: number
   readonly generation: number
   /** Place in the log; absent when it must be looked for. */
@@ -115,7 +118,7 @@ class Watch extends Feed<Batch> {
     this.#after = mutated(world.mutants, 'watch-before-its-list') ? Math.max(0, after - 30) : after
     const resourceCache = this.#resourceCache
     this.#begin = {
-      snapshot: settings.initial ? resourceCache.range(this.#prefix, prefixEnd(this.#prefix)).filter(settings.selection.matches) : [],
+      snapshot: settings.initial ? resourceCache.range(this.#prefix, prefixEnd(this.#prefix)) : [],
       revision: world.watchCache.revision,
       generation: resourceCache.generation,
       ...(this.#after === 0 || mutated(world.mutants, 'watch-from-now') ? { place: resourceCache.end } : {}),
@@ -124,13 +127,16 @@ class Watch extends Feed<Batch> {
 
   take(wake: () => void): Batch | typeof later | typeof over {
     const { follower, initial } = (this.#following ??= this.#follow())
+    this.#resourceCache.resume(follower)
     const beginning = initial.next()
     if (!beginning.done) return beginning.value
     if (this.#hasWaited && mutated(this.#world.mutants, 'watch-goes-back'))
       follower.cursor = Math.max(this.#begin.place ?? this.#place(), follower.cursor - 2)
     this.#hasWaited = false
     for (;;) {
-      if (this.#settings.signal.aborted || this.#world.context.signal.aborted || this.#isOver()) return over
+      if (this.#settings.signal.aborted || this.#world.context.signal.aborted || this.#resourceCache.isRetired(this.#settings.kind))
+        return over
+      if (this.#resourceCache.generation !== this.#begin.generation) throw expired('too old resource version: the watch cache was rebuilt')
       const end = this.#told(follower)
       if (end === undefined) return this.#wait(wake)
       const batch = this.#batch(follower, end)
@@ -156,7 +162,7 @@ class Watch extends Feed<Batch> {
       concerns: kind.versions?.webhook ? () => true : (event) => this.#eventOf(event) !== undefined,
       wake: undefined,
     }
-    const following = this.#resourceCache.follow(follower)
+    const following = this.#resourceCache.follow(follower, indexKeyOf(this.#settings))
     const wake = (): void => this.#wake?.()
     const timers = this.#timers(wake)
     signal.addEventListener('abort', wake, { once: true })
@@ -173,20 +179,28 @@ class Watch extends Feed<Batch> {
     }
   }
 
-  #isOver(): boolean {
-    return this.#resourceCache.generation !== this.#begin.generation || this.#resourceCache.isRetired(this.#settings.kind)
-  }
-
   *#initialEvents(): Generator<Batch, void, void> {
-    const { kind, options } = this.#settings
+    const { kind, options, selection } = this.#settings
     const { snapshot, revision } = this.#begin
-    for (let i = 0; i < snapshot.length; i += batchEventsMax)
-      yield snapshot.slice(i, i + batchEventsMax).map((item) => ({ type: 'ADDED', served: present(kind, item) }))
+    const batch: ServedEvent[] = []
+    let bytes = 0
+    for (const item of snapshot) {
+      if (!selection.matches(item)) continue
+      batch.push({ type: 'ADDED', served: present(kind, item) })
+      bytes += item.size
+      if (!isFull(batch, bytes)) continue
+      yield batch.splice(0)
+      bytes = 0
+    }
+    snapshot.length = 0
+    if (batch.length > 0) yield batch
     if (options.sendInitialEvents && options.allowWatchBookmarks) yield [this.#bookmark(revision, true)]
   }
 
   /** Where a watch after this revision begins. Throws 410 when that is forgotten. */
   #place(): number {
+    if (this.#world.watchCache.wasLost(this.#after))
+      throw expired(`resource version ${this.#after} was lost when the store was rolled back`)
     if (this.#after < this.#resourceCache.start) throw expired(`too old resource version: ${this.#after} (${this.#resourceCache.start})`)
     return this.#resourceCache.placeAfter(this.#after)
   }
@@ -216,10 +230,11 @@ class Watch extends Feed<Batch> {
   /** The next events up to a place that concern this watch. Throws 410 when its own is forgotten. */
   #batch(follower: Follower, end: number): ServedEvent[] {
     const batch: ServedEvent[] = []
-    for (; follower.cursor < end && batch.length < batchEventsMax; follower.cursor++) {
+    for (let bytes = 0; follower.cursor < end && !isFull(batch, bytes); follower.cursor++) {
       if (this.#resourceCache.forgotten(follower.cursor)) throw expired('too old resource version: the watch fell too far behind')
       const event = this.#eventOf(this.#resourceCache.event(follower.cursor) as CacheEvent)
       if (event) batch.push(event)
+      bytes += event?.served.size ?? 0
     }
     return batch
   }
@@ -276,8 +291,9 @@ class Watch extends Feed<Batch> {
 
   /** Until a timer is due or the watch has to end, and until an event concerns the follower if one is given. */
   #wait(wake: () => void, follower?: Follower): typeof later {
+    this.#judged = undefined
     const once = (): void => {
-      if (follower) follower.wake = undefined
+      if (follower) this.#resourceCache.resume(follower)
       this.#wake = undefined
       wake()
     }
@@ -286,6 +302,14 @@ class Watch extends Feed<Batch> {
     this.#hasWaited = true
     return later
   }
+}
+
+const isFull = (batch: Batch, bytes: number): boolean => batch.length >= batchEventsMax || bytes >= cacheLimits.chunkBytes
+
+function indexKeyOf({ selection: { name, nodeName }, namespace }: WatchSettings): IndexKey | undefined {
+  if (name !== undefined) return { field: 'name', value: name }
+  if (nodeName !== undefined) return { field: 'nodeName', value: nodeName }
+  return namespace === '' ? undefined : { field: 'namespace', value: namespace }
 }
 
 /** The object as its leaving is told: as it was, at the revision of the change; made once for all watchers. */

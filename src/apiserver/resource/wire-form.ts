@@ -8,6 +8,7 @@ import { exactJson, parseExact } from '../../api/codec/exact-json.js'
 import { type CustomVersions, reviveCustom } from '../../api/custom/versions.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ObjectSchema, TypeSchema } from '../../api/schema/types.js'
+import type { DecodedCache } from '../watch-cache/decoded-cache.js'
 
 /** How the objects of one kind are read and written. */
 export interface Form {
@@ -15,6 +16,8 @@ export interface Form {
   readonly schema: ObjectSchema | undefined
   /** Of a custom resource: stored objects may be of any version, and lack what is a default by now. */
   readonly versions?: CustomVersions | undefined
+  /** Bounds the decoded objects; without it they stay as long as their items. */
+  readonly decoded?: DecodedCache | undefined
   /** Freezes what is shared, for tests. */
   readonly freeze: boolean
 }

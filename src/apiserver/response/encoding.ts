@@ -10,21 +10,24 @@ import type { Kind } from '../../api/kind.js'
 import { apiVersionOf } from '../../api/meta/object.js'
 import { type ApiError, badRequest, type Status } from '../../api/meta/status.js'
 import { unreachable } from '../../base/assert.js'
+import type { Clock } from '../../base/clock.js'
 import type { FollowedWatch } from '../metrics/requests.js'
 import type { Answer, Served } from '../pipeline/request.js'
 import { listBytes } from './list-bytes.js'
+import { jsonParts, type ListText, listChunks, prettyParts, yamlParts } from './list-stream.js'
 import type { Negotiated } from './negotiation.js'
 import { notAcceptable } from './negotiation.js'
 import { type MetaDocument, type ProtobufEncoder, protobufType } from './protobuf-encoding.js'
-import { type Columns, type IncludeObject, partialOf, tableOf } from './table.js'
+import { type Columns, type IncludeObject, partialOf, tableOf, tableText } from './table.js'
 
 /** How one request's answer is to be encoded. */
 export interface Encoding extends Negotiated {
   readonly include: IncludeObject
   /** A kind of the published API, not a custom resource. */
   readonly builtIn: boolean
-  /** Milliseconds since the epoch. */
-  readonly now: () => number
+  readonly clock: Clock
+  /** Leave managedFields out of JSON watch events. */
+  readonly omitsManagedFields?: boolean
   readonly toYaml: (value: unknown) => string
   readonly protobuf: ProtobufEncoder
   /** Told of what breaks a watch and is no ApiError. */
@@ -59,22 +62,39 @@ export function encodeObject(answer: Extract<Answer, { type: 'object' }>, encodi
   return finish(answer.code, objectText(answer.served, answer.columns ?? answer.kind?.strategy, encoding, true), encoding)
 }
 
-export function encodeList(answer: Extract<Answer, { type: 'list' }>, encoding: Encoding): Encoded {
-  const { kind, metadata, items } = answer
-  const { transform } = encoding
-  if (transform?.as === 'Table') {
-    const options = { version: transform.version, include: encoding.include, now: encoding.now(), headers: true }
-    return finish(200, tableOf(kind.strategy, metadata, items, options), encoding)
-  }
-  if (transform?.as === 'PartialObjectMetadata')
+type ListAnswer = Extract<Answer, { type: 'list' }>
+
+export function encodeList(answer: ListAnswer, encoding: Encoding): Encoded {
+  const { transform, format, pretty } = encoding
+  const { head, textOf } = listText(answer, encoding)
+  if (isProtobufList(encoding)) return { status: 200, contentType: protobufType, body: encoding.protobuf.list(answer, transform) }
+  if (transform || format === 'yaml' || pretty) return finish(200, `${head}${answer.items.map(textOf).join(',')}]}`, encoding)
+  return { status: 200, contentType: 'application/json', body: listBytes(head, answer.items, textOf) }
+}
+
+/** The same list in chunks. */
+export function streamList(answer: ListAnswer, encoding: Encoding): { contentType: string; chunks: AsyncIterable<Uint8Array> } {
+  const { transform, format, pretty, clock } = encoding
+  const text = listText(answer, encoding)
+  if (isProtobufList(encoding)) return { contentType: protobufType, chunks: encoding.protobuf.streamList(answer, transform, clock) }
+  if (format === 'yaml')
+    return { contentType: 'application/yaml', chunks: listChunks(answer.items, yamlParts(text, encoding.toYaml), clock) }
+  return { contentType: 'application/json', chunks: listChunks(answer.items, pretty ? prettyParts(text) : jsonParts(text), clock) }
+}
+
+const isProtobufList = ({ format, transform }: Encoding): boolean => format === 'protobuf' && transform?.as !== 'Table'
+
+/** Throws 406 for a form that a list does not have. */
+function listText(answer: ListAnswer, encoding: Encoding): ListText {
+  const { kind, metadata } = answer
+  if (!encoding.transform) return plainList(answer, encoding)
+  const { as, version } = encoding.transform
+  if (as === 'Table')
+    return tableText(kind.strategy, metadata, { version, include: encoding.include, now: encoding.clock.now(), headers: true })
+  if (as === 'PartialObjectMetadata')
     throw notAcceptable(`you requested PartialObjectMetadata, but the requested object is a list (${goType(kind, encoding.builtIn)})`)
-  if (encoding.format === 'protobuf') return { status: 200, contentType: protobufType, body: encoding.protobuf.list(answer, transform) }
-  if (transform) {
-    const rows = items.map((served) => partialOf(served, transform.version)).join(',')
-    const head = `{"kind":"PartialObjectMetadataList","apiVersion":"meta.k8s.io/${transform.version}"`
-    return finish(200, `${head},"metadata":${JSON.stringify(metadata)},"items":[${rows}]}`, encoding)
-  }
-  return plainList(answer, encoding)
+  const head = `{"kind":"PartialObjectMetadataList","apiVersion":"meta.k8s.io/${version}","metadata":${JSON.stringify(metadata)},"items":[`
+  return { head, textOf: (served) => partialOf(served, version) }
 }
 
 export function encodeStatus(status: Status, encoding: DocumentEncoding): Encoded {
@@ -95,7 +115,7 @@ export function objectText(served: Served, columns: Columns | undefined, encodin
       return served.json()
     case 'Table': {
       const { resourceVersion } = served.object.metadata
-      const options = { version: transform.version, include: encoding.include, now: encoding.now(), headers }
+      const options = { version: transform.version, include: encoding.include, now: encoding.clock.now(), headers }
       return tableOf(columns, resourceVersion ? { resourceVersion } : {}, [served], options)
     }
     case 'PartialObjectMetadata':
@@ -117,15 +137,14 @@ function notAList({ object }: Served): ApiError {
 }
 
 /** Built-in lists carry no kind and apiVersion in their items, lists of custom resources do. */
-function plainList({ kind, metadata, items }: Extract<Answer, { type: 'list' }>, encoding: Encoding): Encoded {
+function plainList({ kind, metadata }: ListAnswer, encoding: Encoding): ListText {
   const { builtIn } = encoding
   const apiVersion = apiVersionOf(kind)
   const own = builtIn ? metadata : { continue: '', ...metadata }
   const head = `{"kind":"${kind.listKind}","apiVersion":"${apiVersion}","metadata":${JSON.stringify(own)},"items":[`
   const prefix = `{"kind":"${kind.kind}","apiVersion":"${apiVersion}",`
   const textOf = (served: Served): string => (builtIn ? withoutType(served, prefix) : served.json())
-  if (encoding.format === 'yaml' || encoding.pretty) return finish(200, `${head}${items.map(textOf).join(',')}]}`, encoding)
-  return { status: 200, contentType: 'application/json', body: listBytes(head, items, textOf) }
+  return { head, textOf }
 }
 
 function withoutType(served: Served, prefix: string): string {

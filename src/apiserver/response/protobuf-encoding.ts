@@ -2,14 +2,19 @@
  * Answers as protobuf, for the kinds that have it: the built-in ones, and the metadata of all. An object's message is made
  * once, whoever reads it, and lists and watches are put together from messages. Next: api/codec/protobuf-frames.ts.
  */
+
 import { encodeMessage } from '../../api/codec/protobuf.js'
-import { envelopeOf, fieldOf, listOf, type TypeMeta, watchFrame } from '../../api/codec/protobuf-frames.js'
+import { envelopeOf, fieldOf, listFrame, listOf, type TypeMeta, watchFrame } from '../../api/codec/protobuf-frames.js'
+import type { Kind } from '../../api/kind.js'
 import { apiVersionOf, parseApiVersion } from '../../api/meta/object.js'
 import type { Status } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
 import { defined } from '../../base/assert.js'
+import type { Clock } from '../../base/clock.js'
 import type { Answer, Served, ServedEvent } from '../pipeline/request.js'
+import { createPacer } from '../watch-cache/pacer.js'
+import { listChunks } from './list-stream.js'
 import { notAcceptable } from './negotiation.js'
 
 /** A form of meta.k8s.io that is asked for in place of the kind's own; Table has none in protobuf. */
@@ -18,6 +23,7 @@ type Partial = { readonly version: string } | undefined
 export interface ProtobufEncoder {
   object(served: Served, partial: Partial): Uint8Array
   list(answer: Extract<Answer, { type: 'list' }>, partial: Partial): Uint8Array
+  streamList(answer: Extract<Answer, { type: 'list' }>, partial: Partial, clock: Clock): AsyncIterable<Uint8Array>
   /** What meta.k8s.io/v1 defines: a Status, a document of discovery. */
   document(value: MetaDocument): Uint8Array
   /** One frame of a watch. */
@@ -36,10 +42,13 @@ export const protobufType = 'application/vnd.kubernetes.protobuf'
 
 const partialType = (version: string, kind = 'PartialObjectMetadata'): TypeMeta => ({ apiVersion: `meta.k8s.io/${version}`, kind })
 
-/** One for each registry: what it has encoded is kept as long as the objects are. */
+const listType = (kind: Kind, partial: Partial): TypeMeta =>
+  partial ? partialType(partial.version, 'PartialObjectMetadataList') : { apiVersion: apiVersionOf(kind), kind: kind.listKind }
+
+/** One for each registry: what it has encoded is kept as long as the decoded objects are. */
 export function createProtobufEncoder(registry: Registry): ProtobufEncoder {
-  const messages = new WeakMap<Served, Uint8Array>()
-  const partials = new WeakMap<Served, Uint8Array>()
+  const messages = new WeakMap<object, Uint8Array>()
+  const partials = new WeakMap<object, Uint8Array>()
   const meta = (name: string): ObjectSchema => registry.schemas.object(`io.k8s.apimachinery.pkg.apis.meta.v1.${name}`)
 
   const messageOf = (served: Served): Uint8Array =>
@@ -58,18 +67,26 @@ export function createProtobufEncoder(registry: Registry): ProtobufEncoder {
     envelopeOf({ apiVersion: value.apiVersion ?? '', kind: value.kind }, encodeMessage({ ...value }, meta(value.kind)))
   return {
     object,
-    list: ({ kind, metadata, items }, partial) =>
-      partial
-        ? listOf(partialType(partial.version, 'PartialObjectMetadataList'), metadata, items.map(partialOf))
-        : listOf({ apiVersion: apiVersionOf(kind), kind: kind.listKind }, metadata, items.map(messageOf)),
+    list: ({ kind, metadata, items }, partial) => listOf(listType(kind, partial), metadata, items.map(partial ? partialOf : messageOf)),
+    async *streamList({ kind, metadata, items }, partial, clock) {
+      const item = (served: Served): Uint8Array => fieldOf(2, partial ? partialOf(served) : messageOf(served))
+      // The envelope begins with the total length, which takes a pass of its own.
+      const pace = createPacer(clock)
+      let itemBytes = 0
+      for (const served of items) {
+        itemBytes += item(served).length
+        await pace(served.size ?? 0)
+      }
+      yield* listChunks(items, { ...listFrame(listType(kind, partial), metadata, itemBytes), item }, clock)
+    },
     document,
     event: ({ type, served }, partial) => watchFrame(type, object(served, partial)),
     error: (value) => watchFrame('ERROR', document(value)),
   }
 }
 
-function remember<T>(known: WeakMap<Served, T>, served: Served, make: () => T): T {
-  let value = known.get(served)
-  if (value === undefined) known.set(served, (value = make()))
+function remember<T>(known: WeakMap<object, T>, served: Served, make: () => T): T {
+  let value = known.get(served.object)
+  if (value === undefined) known.set(served.object, (value = make()))
   return value
 }

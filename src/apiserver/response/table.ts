@@ -2,10 +2,12 @@
  * The server-side Table (meta.k8s.io/v1): how `kubectl get` shows objects it knows nothing about. A kind's strategy gives
  * columns and cells; a kind without them shows Name and Created At. apiserver/pkg/registry/rest/table.go is the model.
  */
+
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { Strategy, TableColumn } from '../../api/kind.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Served } from '../pipeline/request.js'
+import type { ListText } from './list-stream.js'
 
 /** What a row carries besides its cells (TableOptions.includeObject). */
 export type IncludeObject = 'None' | 'Metadata' | 'Object'
@@ -33,14 +35,19 @@ export type Columns = Pick<Strategy, 'columns' | 'row'>
 
 /** The Table of these objects, as JSON text. `metadata` is that of the list, or of the one object. */
 export function tableOf(strategy: Columns | undefined, metadata: object, items: readonly Served[], options: TableOptions): string {
+  const { head, textOf } = tableText(strategy, metadata, options)
+  return `${head}${items.map(textOf).join(',')}]}`
+}
+
+export function tableText(strategy: Columns | undefined, metadata: object, options: TableOptions): ListText {
   const columns = strategy?.row ? (strategy.columns ?? defaultColumns) : defaultColumns
-  const rows = items.map((served) => {
+  const textOf = (served: Served): string => {
     const cells = strategy?.row ? strategy.row(served.object, options.now) : defaultRow(served.object)
     return `{"cells":${exactJson(cells)},"object":${rowObject(served, options)}}`
-  })
+  }
   const definitions = options.headers ? JSON.stringify(columns.map(definition)) : 'null'
   const head = `{"kind":"Table","apiVersion":"meta.k8s.io/${options.version}","metadata":${JSON.stringify(metadata)}`
-  return `${head},"columnDefinitions":${definitions},"rows":[${rows.join(',')}]}`
+  return { head: `${head},"columnDefinitions":${definitions},"rows":[`, textOf }
 }
 
 /** PartialObjectMetadata of an object, as JSON text. */

@@ -2,6 +2,7 @@
  * Watches to bytes: an event a line in JSON, an event a frame in protobuf. An event is encoded once for all watchers who
  * want it in its own form. What the events throw as an ApiError becomes an ERROR event.
  */
+
 import { unframed } from '../../api/codec/protobuf-frames.js'
 import type { Kind } from '../../api/kind.js'
 import { ApiError, type Status } from '../../api/meta/status.js'
@@ -9,6 +10,7 @@ import { joinBytes } from '../../base/bytes.js'
 import { Feed, later, over } from '../../base/feed.js'
 import type { FollowedWatch } from '../metrics/requests.js'
 import type { Answer, Served, ServedEvent } from '../pipeline/request.js'
+import { withoutManagedFields } from '../watch-cache/stored-text.js'
 import { type Encoding, objectText } from './encoding.js'
 import { protobufType } from './protobuf-encoding.js'
 import { tableOf } from './table.js'
@@ -88,41 +90,44 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 const encoder = new TextEncoder()
 const lineOf = (type: string, object: string): Uint8Array => encoder.encode(`{"type":"${type}","object":${object}}\n`)
 
-/** What watchers were sent last, by object and form: they all want the same at nearly the same time. */
-const recent = new WeakMap<Kind, Map<Served, Map<string, Uint8Array>>>()
-const recentMax = 64
+/** Recently encoded events by object and form. All watchers need the same ones at nearly the same time. */
+let recent = new WeakMap<Served, Map<string, Uint8Array>>()
+let recentBytes = 0
+const recentBytesMax = 4 * 1024 * 1024
 
 function eventBytes(event: ServedEvent, kind: Kind, encoding: Encoding, first: boolean): Uint8Array {
   const { format, transform } = encoding
   // A Table tells ages, and its columns only once.
   if (transform?.as === 'Table') return lineOf(event.type, eventObject(event, kind, encoding, first))
-  const known = formsOf(event.served, kind)
-  const form = `${event.type} ${format} ${transform?.version}`
+  const known = formsOf(event.served)
+  const form = `${event.type} ${format} ${transform?.version} ${encoding.omitsManagedFields}`
   let bytes = known.get(form)
   if (!bytes) {
     bytes =
       format === 'protobuf' ? encoding.protobuf.event(event, transform) : lineOf(event.type, eventObject(event, kind, encoding, first))
     known.set(form, bytes)
+    recentBytes += bytes.length
   }
   return bytes
 }
 
-function formsOf(served: Served, kind: Kind): Map<string, Uint8Array> {
-  let all = recent.get(kind)
-  if (!all) recent.set(kind, (all = new Map()))
-  let forms = all.get(served)
-  if (!forms) {
-    all.set(served, (forms = new Map()))
-    if (all.size > recentMax) for (const oldest of all.keys()) if (all.delete(oldest)) break
+function formsOf(served: Served): Map<string, Uint8Array> {
+  let forms = recent.get(served)
+  if (forms) return forms
+  if (recentBytes > recentBytesMax) {
+    recent = new WeakMap()
+    recentBytes = 0
   }
+  recent.set(served, (forms = new Map()))
   return forms
 }
 
 function eventObject({ type, served }: ServedEvent, kind: Kind, encoding: Encoding, first: boolean): string {
   const { transform } = encoding
   if (type === 'BOOKMARK' && transform?.as === 'Table') {
-    const options = { version: transform.version, include: encoding.include, now: encoding.now(), headers: first }
+    const options = { version: transform.version, include: encoding.include, now: encoding.clock.now(), headers: first }
     return tableOf(kind.strategy, { resourceVersion: served.object.metadata.resourceVersion }, [], options)
   }
-  return objectText(served, kind.strategy, encoding, first)
+  const text = objectText(served, kind.strategy, encoding, first)
+  return encoding.omitsManagedFields ? withoutManagedFields(text) : text
 }

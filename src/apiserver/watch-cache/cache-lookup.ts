@@ -46,7 +46,7 @@ export function createLookup({ watchCache, reader, registry }: { watchCache: Wat
       if (!kind) return { cancel() {} }
       return watchCache
         .resource(kind)
-        .listen(({ type, item, previous }) => listener({ type, object: item.object, ...(previous ? { previous: previous.object } : {}) }))
+        .listen(({ type, item, previous }) => listener({ type, object: item.object, previous: () => previous?.object }))
     },
   }
 }

@@ -10,7 +10,8 @@ import type { GroupResource } from '../../api/meta/status.js'
 export interface Change {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   readonly object: KubeObject
-  readonly previous?: KubeObject
+  /** Decodes the object as it was before the change. */
+  readonly previous?: () => KubeObject | undefined
 }
 
 export interface Lookup {

@@ -1,17 +1,17 @@
 /**
- * The watch cache's part for one kind: its objects in order of key, the changes of the recent past, and those who watch.
+ * The watch cache of one resource: its objects, their recent changes, and the watchers.
  *
  * Invariants:
  * 1. `items` is sorted by key and holds each key once.
- * 2. `log` holds every change after revision `start`, in order; what is older is forgotten, oldest first.
- * 3. A watcher has a place in the log and no buffer of its own: however slow it is it costs nobody memory, and when its
- *    place is forgotten it is told so and ends.
- *
- * Next: watch-cache.ts, which feeds it; watch.ts, which follows it.
+ * 2. `log` holds every change after revision `start`, in order.
+ * 3. A watcher has a cursor into the log and no buffer, so a slow one costs no memory. It gets 410 when its cursor is trimmed away.
+ * 4. A waiting watcher's cursor is not updated. It has implicitly skipped all events before `dispatched`.
  */
+
 import type { StorageOf } from '../resource/keys.js'
 import type { Form } from '../resource/wire-form.js'
 import type { StoredItem } from './stored-item.js'
+import { type IndexKey, WatcherIndex } from './watcher-index.js'
 
 /** A change of one object. For 'DELETED' `item` is the last object with the revision of its deletion. */
 export interface CacheEvent {
@@ -36,20 +36,23 @@ export const historyEventsMax = 4_096
 /** And however old they are, as upstream's watch cache has it. */
 const historyEventsMin = 100
 
+const byKey = (a: StoredItem, b: StoredItem): number => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
+
 export class ResourceCache {
   readonly storage: string
   readonly namespaced: boolean
   readonly form: Form
   /** Watches can start after any revision from here on. */
   start: number
-  /** The revision of the last change. */
-  changed: number
   /** Counts rebuilds: a watcher of an earlier one must end. */
   generation = 0
+  /** Bytes of the replaced and deleted versions in the log. */
+  historyBytes = 0
   #items: StoredItem[] = []
   #log: CacheEvent[] = []
   #first = 0
-  readonly #followers = new Set<Follower>()
+  #dispatched = 0
+  readonly #followers = new WatcherIndex<Follower>()
   readonly #listeners = new Set<(event: CacheEvent) => void>()
   readonly #retired = new WeakSet<object>()
 
@@ -58,7 +61,6 @@ export class ResourceCache {
     this.namespaced = namespaced
     this.form = form
     this.start = start
-    this.changed = start
   }
 
   get size(): number {
@@ -73,6 +75,17 @@ export class ResourceCache {
   /** The items from `from` (included) to `to` (excluded), in order of key. */
   range(from: string, to: string): StoredItem[] {
     return this.#items.slice(this.#position(from), this.#position(to))
+  }
+
+  /** The same range as it was at `revision`, which must not be below `start`. */
+  rangeAt(from: string, to: string, revision: number): StoredItem[] {
+    const then = new Map<string, StoredItem | undefined>()
+    for (const { item, previous } of this.#log.slice(this.placeAfter(revision) - this.#first))
+      if (item.key >= from && item.key < to && !then.has(item.key)) then.set(item.key, previous)
+    if (then.size === 0) return this.range(from, to)
+    const items = this.range(from, to).filter((item) => item.revision <= revision)
+    for (const item of then.values()) if (item) items.push(item)
+    return items.sort(byKey)
   }
 
   /** The place after the newest event. */
@@ -112,7 +125,6 @@ export class ResourceCache {
   fill(item: StoredItem): void {
     const at = this.#position(item.key)
     this.#items.splice(at, this.#items[at]?.key === item.key ? 1 : 0, item)
-    this.changed = Math.max(this.changed, item.revision)
   }
 
   /** Has every object read again from what is stored: its schema is another. Nobody is told. */
@@ -146,23 +158,34 @@ export class ResourceCache {
     if (count > 0) this.#cut(count)
   }
 
-  /** Tells the followers that wait about events that concern them. Called once after a batch of changes. */
+  /** Drops the oldest changes until half of the history's bytes are freed. */
+  halveHistory(): void {
+    let count = 0
+    for (let freed = 0; freed < this.historyBytes / 2; count++) freed += this.#log[count]?.previous?.size ?? 0
+    if (count > 0) this.#cut(count)
+  }
+
+  /** Wakes the waiting followers that new events concern. Called once after a batch of changes. */
   notify(): void {
-    for (const follower of this.#followers) {
-      if (!follower.wake) continue
-      for (; follower.cursor < this.end; follower.cursor++) {
-        const event = this.event(follower.cursor)
-        if (event === undefined || follower.concerns(event)) {
-          follower.wake()
-          break
-        }
-      }
+    if (this.forgotten(this.#dispatched)) this.#wakeAll()
+    for (this.#dispatched = Math.max(this.#dispatched, this.#first); this.#dispatched < this.end; this.#dispatched++) {
+      const event = this.event(this.#dispatched) as CacheEvent
+      this.#followers.forCandidates(event.item, event.previous, (follower) => {
+        if (follower.wake && follower.cursor <= this.#dispatched && follower.concerns(event)) follower.wake()
+      })
+      event.previous?.release()
+      if (event.type === 'DELETED') event.item.release()
     }
   }
 
-  follow(follower: Follower): { cancel(): void } {
-    this.#followers.add(follower)
-    return { cancel: () => void this.#followers.delete(follower) }
+  follow(follower: Follower, key: IndexKey | undefined): { cancel(): void } {
+    return this.#followers.add(follower, key)
+  }
+
+  /** Ends a follower's wait, and moves its cursor past the events that did not concern it. */
+  resume(follower: Follower): void {
+    if (follower.wake) follower.cursor = Math.max(follower.cursor, this.#dispatched)
+    follower.wake = undefined
   }
 
   listen(listener: (event: CacheEvent) => void): { cancel(): void } {
@@ -170,23 +193,25 @@ export class ResourceCache {
     return { cancel: () => void this.#listeners.delete(listener) }
   }
 
-  /** Replaces everything: a new past begins at `start`. Listeners hear the differences, watchers must end. */
-  replace(items: StoredItem[], start: number): void {
+  /** Replaces everything and ends all watches. History begins again at `start`. Returns the differences, for publish(). */
+  replace(items: StoredItem[], start: number): CacheEvent[] {
     const old = new Map(this.#items.map((item) => [item.key, item]))
-    this.#items = items.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
-    this.#first = this.end
+    this.#items = items.sort(byKey)
+    this.#first = this.#dispatched = this.end
     this.#log = []
+    this.historyBytes = 0
     this.start = start
-    this.changed = start
     this.generation++
+    const differences: CacheEvent[] = []
     for (const item of items) {
       const previous = old.get(item.key)
       old.delete(item.key)
-      if (previous?.revision === item.revision) continue
-      this.#tell({ type: previous ? 'MODIFIED' : 'ADDED', revision: item.revision, item, ...(previous ? { previous } : {}) })
+      if (previous !== item)
+        differences.push({ type: previous ? 'MODIFIED' : 'ADDED', revision: item.revision, item, ...(previous ? { previous } : {}) })
     }
-    for (const previous of old.values()) this.#tell({ type: 'DELETED', revision: start, item: previous.at(start), previous })
+    for (const previous of old.values()) differences.push({ type: 'DELETED', revision: start, item: previous.at(start), previous })
     this.#wakeAll()
+    return differences
   }
 
   /** Has those end who watch by this kind: its objects are read by another one now, or by none. */
@@ -200,25 +225,27 @@ export class ResourceCache {
   }
 
   #wakeAll(): void {
-    for (const follower of this.#followers) follower.wake?.()
+    for (const follower of this.#followers.all) follower.wake?.()
   }
 
   #append(event: CacheEvent): void {
-    this.changed = event.revision
     this.#log.push(event)
+    this.historyBytes += event.previous?.size ?? 0
     // Cut by halves so that forgetting costs the same, whatever the size.
     if (this.#log.length >= historyEventsMax * 2) this.#cut(historyEventsMax)
-    this.#tell(event)
+    this.publish(event)
   }
 
   /** Forgets so many changes. */
   #cut(count: number): void {
     const gone = this.#log.splice(0, count)
     this.#first += gone.length
+    for (const { previous } of gone) this.historyBytes -= previous?.size ?? 0
     this.start = (gone.at(-1) as CacheEvent).revision
   }
 
-  #tell(event: CacheEvent): void {
+  /** Calls the listeners. */
+  publish(event: CacheEvent): void {
     for (const listener of this.#listeners) listener(event)
   }
 

@@ -1,30 +1,47 @@
 /**
- * One object at one revision as everybody reads it: parsed at most once, encoded at most once, and only when somebody
- * asks. The stored value is the wire's JSON without resourceVersion; the served JSON is that text with the revision put
- * in, so a get costs neither a parse nor an encoding. Next: wire-form.ts, resource-cache.ts.
+ * One object at one revision. Its only lasting form is the stored JSON, as bytes outside the JavaScript heap. Serving that needs no
+ * parsing: the resourceVersion is spliced into the text. Everything else is decoded on demand and may be evicted (decoded-cache.ts).
  */
-import { parseExact } from '../../api/codec/exact-json.js'
+import { exactJson } from '../../api/codec/exact-json.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
 import { defined } from '../../base/assert.js'
 import type { Served } from '../pipeline/request.js'
 import { deepFreeze, type Form, parseWire, storedText, wireText } from '../resource/wire-form.js'
+import type { Evictable } from './decoded-cache.js'
+import { metadataIn, throughMetadata, withRevision } from './stored-text.js'
 
 const decoder = new TextDecoder()
-const metadataOpening = '"metadata":{'
+const encoder = new TextEncoder()
+/** Metadata nearly always ends within this many bytes. */
+const headBytes = 16 * 1024
+/** Larger label sets are parsed again each time, so that an item's share of the heap stays small. */
+const keptLabelsMax = 32
 
-/** An object of the store. `revision` is its resourceVersion; for a deleted one that of the deletion. */
-export class StoredItem implements Served {
+type Labels = Readonly<Record<string, string>>
+
+interface Decoded {
+  readonly object: KubeObject
+  /** Of a custom resource, whose served JSON has the current defaults. */
+  json?: string
+  views?: Map<string, Served>
+}
+
+/** `revision` is the resourceVersion; for a deleted object, that of the deletion. */
+export class StoredItem implements Served, Evictable {
   readonly key: string
   readonly namespace: string
   readonly name: string
   readonly revision: number
+  wasUsed = false
   readonly #form: Form
-  #bytes: Uint8Array | undefined
-  #text: string | undefined
-  #object: KubeObject | undefined
-  #json: string | undefined
-  #views: Map<string, Served> | undefined
+  /** A string only in the short-lived result of a write. */
+  readonly #value: Uint8Array | string
+  #decoded: Decoded | undefined
+  #labels: Labels | undefined
+  #nodeName: string | undefined
+  /** Results of a conversion webhook by API version. They cannot be recomputed locally, so they stay. */
+  #converted: Map<string, StoredItem> | undefined
 
   constructor(
     place: { readonly key: string; readonly namespace: string; readonly name: string },
@@ -37,87 +54,142 @@ export class StoredItem implements Served {
     this.name = place.name
     this.revision = revision
     this.#form = form
-    if (typeof value === 'string') this.#text = value
-    else this.#bytes = value
+    this.#value = value
+  }
+
+  get size(): number {
+    return this.#value.length
   }
 
   /** The stored JSON. */
   get text(): string {
-    if (this.#text === undefined) {
-      this.#text = decoder.decode(this.#bytes)
-      this.#bytes = undefined
-    }
-    return this.#text
+    return typeof this.#value === 'string' ? this.#value : decoder.decode(this.#value)
   }
 
-  /** The object in its storage version, with its resourceVersion. Shared: never to be changed. */
+  /** The object in its storage version. It is shared and must not be changed. */
   get object(): KubeObject {
-    this.#object ??= parseWire(withRevision(this.text, this.revision), this.#form)
-    return this.#object
+    return this.#decode().object
   }
 
-  readonly json = (): string => {
+  get labels(): Labels {
+    if (this.#labels) return this.#labels
+    const { labels }: { labels?: Labels | undefined } = this.#decoded?.object.metadata ?? JSON.parse(this.metadataJson())
+    if (labels && Object.keys(labels).length > keptLabelsMax) return labels
+    this.#labels = detached(labels ?? {})
+    return this.#labels
+  }
+
+  /** A Pod's spec.nodeName. */
+  get nodeName(): string {
+    this.#nodeName ??= detached((this.object as { spec?: { nodeName?: string } }).spec?.nodeName ?? '')
+    return this.#nodeName
+  }
+
+  json(): string {
     const { versions } = this.#form
-    this.#json ??= versions ? wireText(this.object, versions.schemas.get(this.object.apiVersion)) : withRevision(this.text, this.revision)
-    return this.#json
+    if (!versions) return withRevision(this.text, this.revision)
+    const decoded = this.#decode()
+    decoded.json ??= wireText(decoded.object, versions.schemas.get(decoded.object.apiVersion))
+    return decoded.json
   }
 
-  /** Whether the object would be stored now as it is: a custom resource's definition may have changed since. */
+  metadataJson(): string {
+    const head = throughMetadata(this.#head(headBytes)) ?? throughMetadata(this.text)
+    return head === undefined ? exactJson(this.object.metadata) : metadataIn(withRevision(head, this.revision))
+  }
+
+  /** Whether the object would be stored the same way now. A custom resource's definition may have changed. */
   get isCurrent(): boolean {
     const { versions, schema } = this.#form
     return !versions || (this.object.apiVersion === versions.stored && storedText(this.object, schema) === this.text)
   }
 
-  /** The same, to be read anew: its definition is another. */
+  /** A copy that is decoded again, for use after its definition has changed. */
   renewed(): StoredItem {
-    return new StoredItem(this, this.revision, this.text, this.#form)
+    this.release()
+    return new StoredItem(this, this.revision, this.#value, this.#form)
   }
 
-  readonly metadataJson = (): string => {
-    const text = this.json()
-    const from = text.indexOf(metadataOpening) + metadataOpening.length - 1
-    return text.slice(from, endOfObject(text, from))
-  }
-
-  /** The same object at another revision: what a watcher is told when it leaves. */
+  /** The same object at another revision, for a DELETED event. */
   at(revision: number): StoredItem {
-    const item = new StoredItem(this, revision, this.text, this.#form)
-    const { versions } = this.#form
-    // What somebody else has converted is not asked for again.
-    if (versions?.webhook)
-      for (const [apiVersion, { object }] of this.#views ?? []) {
-        const metadata = { ...object.metadata, resourceVersion: String(revision) }
-        item.keepView(apiVersion, { ...object, metadata }, versions.schemas.get(apiVersion))
-      }
+    const item = new StoredItem(this, revision, this.#value, this.#form)
+    item.#labels = this.#labels
+    item.#nodeName = this.#nodeName
+    if (this.#converted) item.#converted = new Map([...this.#converted].map(([version, view]) => [version, view.at(revision)]))
     return item
   }
 
-  /** Whether the object can be had in this version without asking anybody. */
+  /** Whether the object is available in this version without calling a webhook. */
   isIn(apiVersion: string): boolean {
-    return this.object.apiVersion === apiVersion || this.#views?.has(apiVersion) === true
+    return this.#converted?.has(apiVersion) === true || this.#apiVersion() === apiVersion
   }
 
-  /** Keeps the object as somebody else has converted it. */
+  /** Keeps the result of a conversion webhook. */
   keepView(apiVersion: string, object: KubeObject, schema: ObjectSchema | undefined): void {
-    this.#views ??= new Map()
-    this.#views.set(apiVersion, serve(this.#form.freeze ? deepFreeze(object) : object, schema))
+    const { freeze, decoded } = this.#form
+    const value = encoder.encode(storedText(object, schema))
+    this.#converted ??= new Map()
+    this.#converted.set(apiVersion, new StoredItem(this, this.revision, value, { schema: undefined, freeze, decoded }))
   }
 
-  /** The object in a version that isIn(). */
+  /** The object in a version for which isIn() holds. */
   viewIn(apiVersion: string): Served {
-    return this.object.apiVersion === apiVersion ? this : defined(this.#views?.get(apiVersion), 'items are prepared before they are shown')
+    return this.#apiVersion() === apiVersion
+      ? this
+      : defined(this.#converted?.get(apiVersion), 'items are converted before they are served')
   }
 
-  /** The object in another version, converted once. */
+  /** The object in another version. It is converted when read, so that a long list does not hold every converted object. */
   view(apiVersion: string, convert: (object: KubeObject) => KubeObject, schema: ObjectSchema): Served {
-    const known = this.#views?.get(apiVersion)
-    if (known) return known
-    const object = convert(structuredClone(this.object))
-    const served = serve(this.#form.freeze ? deepFreeze(object) : object, schema)
-    this.#views ??= new Map()
-    this.#views.set(apiVersion, served)
-    return served
+    const converted = (): Served => {
+      const decoded = this.#decode()
+      decoded.views ??= new Map()
+      const known = decoded.views.get(apiVersion)
+      if (known) return known
+      const object = convert(structuredClone(decoded.object))
+      const served = serve(this.#form.freeze ? deepFreeze(object) : object, schema)
+      decoded.views.set(apiVersion, served)
+      return served
+    }
+    return {
+      size: this.size,
+      get object() {
+        return converted().object
+      },
+      json: () => converted().json(),
+    }
   }
+
+  /** Frees the decoded form of an item that is unlikely to be read again. */
+  release(): void {
+    this.#form.decoded?.remove(this)
+    this.evict()
+  }
+
+  evict(): void {
+    this.#decoded = undefined
+  }
+
+  #decode(): Decoded {
+    this.wasUsed = this.#decoded !== undefined
+    if (this.#decoded) return this.#decoded
+    this.#decoded = { object: parseWire(withRevision(this.text, this.revision), this.#form) }
+    if (typeof this.#value !== 'string') this.#form.decoded?.add(this)
+    return this.#decoded
+  }
+
+  #apiVersion(): string {
+    return /^{"kind":"[^"]*","apiVersion":"([^"]*)"/.exec(this.#head(512))?.[1] ?? this.object.apiVersion
+  }
+
+  #head(bytes: number): string {
+    return typeof this.#value === 'string' ? this.#value : decoder.decode(this.#value.subarray(0, bytes))
+  }
+}
+
+/** A copy with its own strings. In V8 a substring keeps the whole text alive. */
+function detached<T>(value: T): T {
+  return JSON.parse(JSON.stringify(value))
 }
 
 /** A Served of an object that is not in the watch cache. The object must not be changed afterwards. */
@@ -130,44 +202,4 @@ export function serve(object: KubeObject, schema?: ObjectSchema): Served {
       return json
     },
   }
-}
-
-const uidOpening = '"uid":"'
-
-/** The stored text with the resourceVersion put in: behind the uid, where Kubernetes has it. */
-function withRevision(text: string, revision: number): string {
-  const opening = text.startsWith('{"kind":"') ? text.indexOf(metadataOpening) : -1
-  if (opening < 0) {
-    // Not written by this server.
-    const object = parseExact(text) as KubeObject
-    object.metadata.resourceVersion = String(revision)
-    return wireText(object, undefined)
-  }
-  const start = opening + metadataOpening.length
-  // Only names come before the uid; one behind a brace is another object's.
-  const uid = text.indexOf(uidOpening, start)
-  const end = uid < 0 || text.slice(start, uid).includes('{') ? -1 : text.indexOf('"', uid + uidOpening.length)
-  if (end < 0) return `${text.slice(0, start)}"resourceVersion":"${revision}"${text[start] === '}' ? '' : ','}${text.slice(start)}`
-  return `${text.slice(0, end + 1)},"resourceVersion":"${revision}"${text.slice(end + 1)}`
-}
-
-const [quote, backslash, open, close] = [0x22, 0x5c, 0x7b, 0x7d]
-
-/** Where the object ends that begins at `from`, in well-formed JSON. */
-function endOfObject(text: string, from: number): number {
-  let depth = 0
-  for (let at = from; ; at++) {
-    const code = text.charCodeAt(at)
-    if (code === quote) {
-      do at = text.indexOf('"', at + 1)
-      while (isEscaped(text, at))
-    } else if (code === open) depth++
-    else if (code === close && --depth === 0) return at + 1
-  }
-}
-
-function isEscaped(text: string, at: number): boolean {
-  let slashes = 0
-  while (text.charCodeAt(at - 1 - slashes) === backslash) slashes++
-  return slashes % 2 === 1
 }

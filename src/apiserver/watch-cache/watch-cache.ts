@@ -1,17 +1,15 @@
 /**
- * A watch cache of all the store holds for the API server: one list, then one watch, for all kinds together. Reads and watches
- * are answered from it; a linearizable read asks the store for its revision only and waits until the watch cache is there.
+ * The watch cache holds every object of the store. One list and then one watch feed it, for all resources together. It answers reads and
+ * watches; a linearizable read fetches only the store's revision and waits for the cache to reach it. limits.ts has its memory bounds.
  *
- * The list is taken at a revision some way below the current one, so that right after a start the recent past is known
- * and watchers of the server before this one can go on where they were.
+ * The first list is taken somewhat in the past, so that watchers of the previous server can resume after a restart.
  *
  * Invariants:
  * 1. At `revision` R the resource caches show exactly the store's state at R.
- * 2. `revision` never falls.
- * 3. Keys that no kind claims are kept, with their changes, until one does (custom resources after a start).
- *
- * Next: resource-cache.ts for one kind's part; lookup.ts for who reads it without waiting.
+ * 2. `revision` decreases only if the store's does. The cache is then rebuilt and every watch ends with 410.
+ * 3. Keys of unknown resources are kept, with their changes, until a resource claims them (custom resources after a start).
  */
+
 import type { Timer } from '../../base/clock.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
@@ -21,6 +19,8 @@ import { prefixEnd } from '../../store/client.js'
 import type { KeyValue, StoreEvent, WatchItem } from '../../store/protocol.js'
 import { prefixOf, registryPrefix, type StorageOf, splitKey } from '../resource/keys.js'
 import type { Form } from '../resource/wire-form.js'
+import { cacheLimits } from './limits.js'
+import { createPacer } from './pacer.js'
 import { ResourceCache } from './resource-cache.js'
 import { StoredItem } from './stored-item.js'
 
@@ -46,11 +46,19 @@ export interface WatchCache {
   resource(kind: StorageOf): ResourceCache
   /** True when the watch cache has reached `revision`, false when it did not within `timeoutMs`. Rejects when the signal is aborted. */
   reached(revision: number, timeoutMs: number, signal?: AbortSignal): Promise<boolean>
+  /** The store's linearizable revision. Starts a rebuild if it has gone backwards. */
+  storeRevision(): Promise<number>
+  has(revision: number): boolean
+  /** Whether the store once had this revision and has since been rolled back to before it. */
+  wasLost(revision: number): boolean
   /** Follows the store until the context's signal is aborted. */
   run(): Promise<void>
   /** Resolves when the watch cache is as new as the store was when run() began. */
   readonly filled: Promise<void>
 }
+
+/** A listed key: an item if its resource is known. */
+type Listed = StoredItem | KeyValue
 
 interface Waiter {
   readonly revision: number
@@ -74,6 +82,12 @@ class StoreWatchCache implements WatchCache {
   #start = 0
   /** The revision at some times of the recent past, oldest first. */
   #notes: { readonly atMs: number; readonly revision: number }[] = []
+  #unclaimedBytes = 0
+  #rebuilds = 0
+  /** True from a lost watch or a rollback until the rebuild. */
+  #isStale = true
+  #lostThrough = 0
+  #watching: AbortController | undefined
   revision = 0
   compacted = 0
   readonly filled: Promise<void>
@@ -97,8 +111,27 @@ class StoreWatchCache implements WatchCache {
     return resourceCache
   }
 
+  async storeRevision(): Promise<number> {
+    const [known, rebuilds] = [this.revision, this.#rebuilds]
+    // Without a signal, so that concurrent callers share one request.
+    const revision = await this.#store.readRevision()
+    if (revision < known && rebuilds === this.#rebuilds) {
+      this.#isStale = true
+      this.#watching?.abort()
+    }
+    return revision
+  }
+
+  has(revision: number): boolean {
+    return !this.#isStale && this.revision >= revision
+  }
+
+  wasLost(revision: number): boolean {
+    return revision > this.revision && revision <= this.#lostThrough
+  }
+
   reached(revision: number, timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
-    if (this.revision >= revision) return Promise.resolve(true)
+    if (this.has(revision)) return Promise.resolve(true)
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason)
       const done = (): void => {
@@ -125,21 +158,22 @@ class StoreWatchCache implements WatchCache {
 
   async run(): Promise<void> {
     const { signal, clock, log } = this.#context
-    let listed = false
+    signal.addEventListener('abort', () => this.#watching?.abort(), { once: true })
     while (!signal.aborted) {
       try {
-        if (!listed) {
+        const watching = (this.#watching = new AbortController())
+        if (this.#isStale) {
           const goal = await this.#list()
-          listed = true
           void this.reached(goal, Number.MAX_SAFE_INTEGER, signal).then(this.#markFilled, () => {})
         }
         // All keys, not only ours: so every revision is seen to pass, whoever wrote it.
-        for await (const item of this.#store.watch({ key: '\0', end: '\0', startRevision: this.revision + 1 }, { signal })) this.#take(item)
+        for await (const item of this.#store.watch({ key: '\0', end: '\0', startRevision: this.revision + 1 }, { signal: watching.signal }))
+          this.#take(item)
       } catch (error) {
         if (signal.aborted) return
-        if (codeOf(error) === 'Compacted') listed = false
+        if (codeOf(error) === 'Compacted') this.#isStale = true
         else if (!(error instanceof CodedError)) throw error
-        log.warn('The watchCache lost the store and starts again', { code: codeOf(error), message: messageOf(error) })
+        log.warn('The watch cache lost its watch of the store; retrying', { code: codeOf(error), message: messageOf(error) })
       }
       if (!signal.aborted) await sleep(clock, retryMs, signal).catch(() => {})
     }
@@ -148,9 +182,13 @@ class StoreWatchCache implements WatchCache {
   /** Fills the resource caches and gives the revision the store had reached. */
   async #list(): Promise<number> {
     const current = await this.#store.readRevision({ signal: this.#context.signal })
+    if (current < this.revision) {
+      this.#context.log.warn("The store's revision went backwards; rebuilding the watch cache", { from: this.revision, to: current })
+      this.#lostThrough = Math.max(this.#lostThrough, this.revision)
+    }
     const again = this.revision > 0
     let at = Math.max(1, again ? current : current - historyRevisions)
-    let items: KeyValue[]
+    let items: Listed[]
     try {
       items = await this.#listAt(at)
     } catch (error) {
@@ -159,44 +197,59 @@ class StoreWatchCache implements WatchCache {
       at = Math.min(current, Math.max(details?.compactRevision ?? current, at))
       items = await this.#listAt(at)
     }
-    this.#reset(items, at)
+    await this.#reset(items, at)
     return current
   }
 
-  async #listAt(revision: number): Promise<KeyValue[]> {
+  async #listAt(revision: number): Promise<Listed[]> {
     const { signal } = this.#context
-    const items: KeyValue[] = []
+    const items: Listed[] = []
     const end = prefixEnd(registryPrefix)
     for (let key = registryPrefix; ; ) {
-      const page = await this.#store.range({ key, end, revision, limit: listPageKeys }, { signal })
-      items.push(...page.items)
+      const page = await this.#store.range({ key, end, revision, limit: listPageKeys }, { signal, onePage: true })
+      for (const item of page.items) items.push(this.#listed(item))
       const last = page.items.at(-1)
       if (!page.more || !last) return items
       key = `${last.key}\0`
     }
   }
 
-  #reset(items: readonly KeyValue[], at: number): void {
-    const perResource = new Map<ResourceCache, StoredItem[]>()
+  /** Reuses an unchanged item, so that a rebuild does not hold everything twice. After a rollback equal revisions prove nothing. */
+  #listed(item: KeyValue): Listed {
+    const resourceCache = this.#resourceOf(item.key)
+    const stored = resourceCache && this.#itemOf(resourceCache, item)
+    const known = resourceCache?.get(item.key)
+    return known?.revision === item.modRevision && known.text === stored?.text ? known : (stored ?? item)
+  }
+
+  async #reset(items: readonly Listed[], at: number): Promise<void> {
+    const perResource = new Map([...this.#resources.values()].map((one) => [one, [] as StoredItem[]]))
     this.#unclaimed.clear()
     this.#unclaimedEvents = []
-    this.#folded = 0
-    for (const item of items) {
-      const resourceCache = this.#resourceOf(item.key)
-      const stored = resourceCache && this.#itemOf(resourceCache, item)
-      if (!resourceCache || !stored) this.#unclaimed.set(item.key, item)
-      else {
-        const list = perResource.get(resourceCache)
-        if (list) list.push(stored)
-        else perResource.set(resourceCache, [stored])
-      }
+    this.#notes = []
+    this.#folded = this.#unclaimedBytes = this.compacted = 0
+    for (const listed of items) {
+      // Its resource may have become known while the list was read.
+      const item = listed instanceof StoredItem ? listed : this.#listed(listed)
+      if (item instanceof StoredItem) perResource.get(this.#resourceOf(item.key) as ResourceCache)?.push(item)
+      else this.#unclaimed.set(item.key, item)
     }
-    this.#start = at
-    for (const resourceCache of this.#resources.values()) resourceCache.replace(perResource.get(resourceCache) ?? [], at)
+    this.revision = this.#start = at
+    this.#rebuilds++
+    const changes = [...perResource].map(([resourceCache, own]) => ({ resourceCache, events: resourceCache.replace(own, at) }))
+    const pace = createPacer(this.#context.clock)
+    for (const { resourceCache, events } of changes)
+      for (const event of events) {
+        resourceCache.publish(event)
+        const pause = pace(event.item.size)
+        if (pause) await pause
+      }
+    this.#isStale = false
     this.#advance(at)
   }
 
   #take({ revision, events }: WatchItem): void {
+    if (this.#isStale) return
     const touched = new Set<ResourceCache>()
     for (const event of events) {
       if (!event.item.key.startsWith(registryPrefix)) continue
@@ -209,7 +262,22 @@ class StoreWatchCache implements WatchCache {
     }
     this.#advance(revision)
     for (const resourceCache of touched) resourceCache.notify()
+    if (touched.size > 0) this.#boundHistory()
     this.#forget()
+  }
+
+  /** The resource with the largest history pays, so that one busy resource does not expire the watches of the others. */
+  #boundHistory(): void {
+    for (;;) {
+      let total = 0
+      let largest: ResourceCache | undefined
+      for (const one of this.#resources.values()) {
+        total += one.historyBytes
+        if (!largest || one.historyBytes > largest.historyBytes) largest = one
+      }
+      if (total <= cacheLimits.historyBytesMax) return
+      largest?.halveHistory()
+    }
   }
 
   /** Called for everything the store tells, which it does every second, be it that nothing has changed. */
@@ -232,14 +300,15 @@ class StoreWatchCache implements WatchCache {
   }
 
   #advance(revision: number): void {
-    if (revision <= this.revision) return
+    if (revision < this.revision || this.#isStale) return
     this.revision = revision
     for (const waiter of this.#waiters) if (waiter.revision <= revision) waiter.settle(true)
   }
 
   #itemOf(resourceCache: ResourceCache, { key, value, modRevision }: KeyValue): StoredItem | undefined {
     const place = splitKey(key.slice(prefixOf(resourceCache).length), resourceCache.namespaced)
-    return place && new StoredItem({ key, ...place }, modRevision, value, resourceCache.form)
+    // A copy, because the value is a view of a whole message.
+    return place && new StoredItem({ key, ...place }, modRevision, new Uint8Array(value), resourceCache.form)
   }
 
   /** The resource cache whose prefix the key has; the longest, as one storage may lie below another. */
@@ -255,8 +324,10 @@ class StoreWatchCache implements WatchCache {
 
   #keepUnclaimed(event: StoreEvent): void {
     this.#unclaimedEvents.push(event)
-    if (this.#unclaimedEvents.length <= unclaimedEventsMax * 2) return
-    for (const { type, item } of this.#unclaimedEvents.splice(0, unclaimedEventsMax)) {
+    this.#unclaimedBytes += event.item.value.length
+    if (this.#unclaimedEvents.length <= unclaimedEventsMax * 2 && this.#unclaimedBytes <= cacheLimits.historyBytesMax) return
+    for (const { type, item } of this.#unclaimedEvents.splice(0, this.#unclaimedEvents.length >> 1)) {
+      this.#unclaimedBytes -= item.value.length
       this.#folded = item.modRevision
       if (type === 'delete') this.#unclaimed.delete(item.key)
       else this.#unclaimed.set(item.key, item)
@@ -275,6 +346,10 @@ class StoreWatchCache implements WatchCache {
     const events = this.#unclaimedEvents.filter(({ item }) => mine(item.key))
     if (events.length === 0) return
     this.#unclaimedEvents = this.#unclaimedEvents.filter(({ item }) => !mine(item.key))
-    for (const event of events) this.#apply(resourceCache, event)
+    for (const event of events) {
+      this.#unclaimedBytes -= event.item.value.length
+      this.#apply(resourceCache, event)
+    }
+    resourceCache.notify()
   }
 }

@@ -2,6 +2,7 @@
  * The behaviour of the actor that stands where the replicas would: it speaks the store's protocol and has an etcd somewhere else do the work.
  * It keeps nothing but the newest changes, so that its death costs nobody more than a broken call.
  */
+
 import { CodedError, codeOf } from '../../base/errors.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
@@ -10,7 +11,9 @@ import type { MethodName } from '../call.js'
 import { createFeed } from './feed.js'
 import type { EtcdLink, LinkTarget, RequestOf, ResponseOf } from './link.js'
 import { refused, storeError } from './outcome.js'
+import { createPager } from './pages.js'
 import { createAnswers, createRequests } from './requests.js'
+import { createRollbackDetector } from './rollback.js'
 import { createWatches } from './watch.js'
 
 export interface StoreProxyConfig extends LinkTarget {
@@ -36,18 +39,30 @@ export const storeProxyActor: Behaviour<StoreProtocol, StoreProxyConfig, StorePr
       link.call(method, request).catch((error) => {
         throw storeError(error, doing)
       })
+    const pager = createPager(context.clock, async (params) =>
+      answers.range(await ask('read', 'etcdserverpb.KV/Range', requests.range(params))),
+    )
+    const rollback = createRollbackDetector((from, to) => {
+      context.log.warn("etcd's revision went backwards; it was probably restored from a snapshot", { from, to })
+      pager.clear()
+      watches.expire(to)
+      feed.close()
+    })
     const now = async (): Promise<number> => {
-      const { header } = await ask('read', 'etcdserverpb.KV/Range', { key: Uint8Array.of(0), count_only: true })
+      const { header } = await rollback.check(() => ask('read', 'etcdserverpb.KV/Range', { key: Uint8Array.of(0), count_only: true }))
       return header?.revision ?? 0
     }
-    const feed = createFeed(context, link, answers)
+    const feed = createFeed(context, link, answers, now)
+    feed.listen((change) => change && rollback.saw(change.revision))
     const watches = createWatches(context, link, answers, feed, now)
     return {
       calls: {
-        range: async (params) => answers.range(await ask('read', 'etcdserverpb.KV/Range', requests.range(params))),
+        range: pager.read,
         async txn(params) {
           const doing = writes(params) ? 'write' : 'read'
-          return answers.txn(await ask(doing, 'etcdserverpb.KV/Txn', requests.txn(params)))
+          const send = () => ask(doing, 'etcdserverpb.KV/Txn', requests.txn(params))
+          // A read-only transaction may be answered by a lagging member.
+          return answers.txn(await (doing === 'write' ? rollback.check(send) : send()))
         },
         async readRevision(_params, { from }) {
           const revision = await now()

@@ -32,13 +32,16 @@ export interface Feed {
   readonly reached: number
   /** Opens it at this revision, unless it is open. */
   open(revision: number): void
+  /** Drops all changes. The next watcher opens it again. */
+  close(): void
   /** The first kept change from this revision on. */
   from(revision: number): Change | undefined
   /** Called for each change that comes, and with undefined when the feed has lost its place. */
   listen(listener: (change: Change | undefined) => void): () => void
 }
 
-export function createFeed(context: Context, link: EtcdLink, answers: Answers): Feed {
+export function createFeed(context: Context, link: EtcdLink, answers: Answers, now: () => Promise<number>): Feed {
+  let following = new AbortController()
   const listeners = new Set<(change: Change | undefined) => void>()
   let kept: Change[] = []
   let keptBytes = 0
@@ -58,18 +61,23 @@ export function createFeed(context: Context, link: EtcdLink, answers: Answers): 
     for (const listener of listeners) listener(change)
   }
 
-  async function run(): Promise<void> {
-    while (!context.signal.aborted) {
+  async function run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
       try {
-        for await (const change of changesFrom(link, answers, reached + 1, context.signal)) keep(change)
+        // etcd accepts a watch from a future revision silently, so check for a rollback first.
+        await now()
+        for await (const change of changesFrom(link, answers, reached + 1, signal)) if (!signal.aborted) keep(change)
       } catch (error) {
-        if (context.signal.aborted) return
-        if (codeOf(error) === 'Compacted') break
-        context.log.info('The watch of etcd is opened again', { error: String(error) })
+        if (signal.aborted) return
+        if (codeOf(error) === 'Compacted') return close()
+        context.log.info('Reopening the watch of etcd', { error: String(error) })
       }
-      await sleep(context.clock, retryMs, context.signal).catch(() => {})
+      await sleep(context.clock, retryMs, signal).catch(() => {})
     }
-    // Its place is gone; whoever watches finds out for himself, and the next one opens it anew.
+  }
+
+  function close(): void {
+    following.abort()
     kept = []
     keptBytes = reached = 0
     oldest = Number.POSITIVE_INFINITY
@@ -87,8 +95,11 @@ export function createFeed(context: Context, link: EtcdLink, answers: Answers): 
       if (oldest !== Number.POSITIVE_INFINITY) return
       oldest = revision
       reached = revision - 1
-      context.spawn('follow etcd', run)
+      following = new AbortController()
+      const signal = AbortSignal.any([context.signal, following.signal])
+      context.spawn('follow etcd', () => run(signal))
     },
+    close,
     from(revision) {
       let [low, high] = [0, kept.length]
       while (low < high) {

@@ -2,6 +2,7 @@
  * The store's requests as etcd's, and etcd's answers as the store's: kv.ts the other way round. All keys may lie behind a prefix, which nobody
  * above sees. Next: feed.ts.
  */
+
 import { unreachable } from '../../base/assert.js'
 import { prefixEnd } from '../../store/client.js'
 import { bytesOfKey, keyOfBytes } from '../../store/mvcc/key-order.js'
@@ -29,11 +30,10 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../generated/messages.js'
+import { firstPage } from './pages.js'
 
-/** Keys of one answer; the client of the store joins the pages. */
-const pageItemsMax = 500
-/** Keys and values in one answer, which is a message between actors. */
-const pageBytesMax = 4 * 1024 * 1024
+/** Keys fetched at once. With the largest values this is about 200 MB. */
+const pageItemsMax = 128
 
 const sortTargets: Readonly<Record<RangeSort['by'], number>> = { key: 0, version: 1, createRevision: 2, modRevision: 3, value: 4 }
 const relations: Readonly<Record<Compare['is'], number>> = { '=': 0, '>': 1, '<': 2, '!=': 3 }
@@ -44,7 +44,6 @@ export interface Requests {
 }
 
 export interface Answers {
-  /** What is too much for one message is left to the next page. */
   range(response: RangeResponse): RangeResult
   txn(response: TxnResponse): TxnResult
   /** Undefined for a key that is not below the prefix. */
@@ -126,14 +125,14 @@ export function createAnswers(prefix: string): Answers {
     return { key: whole.slice(prefix.length), value, createRevision, modRevision, version, lease }
   }
   const items = (messages: readonly KeyValueMessage[]): KeyValue[] => messages.flatMap((message) => item(message) ?? [])
-  const range = ({ header, kvs, more, count }: RangeResponse): RangeResult => {
-    let bytes = 0
-    const over = kvs.findIndex(({ key, value }, i) => (bytes += key.length + value.length) > pageBytesMax && i > 0)
-    const page = over < 0 ? kvs : kvs.slice(0, over)
-    return { revision: header?.revision ?? 0, items: items(page), more: more || over >= 0, count }
-  }
+  const range = ({ header, kvs, more, count }: RangeResponse): RangeResult => ({
+    revision: header?.revision ?? 0,
+    items: items(kvs),
+    more,
+    count,
+  })
   const result = ({ response_put, response_delete_range, response_range }: ResponseOp): OperationResult => {
-    if (response_range) return { type: 'range', ...range(response_range) }
+    if (response_range) return { type: 'range', ...firstPage(range(response_range)) }
     if (response_delete_range)
       return { type: 'delete', deleted: response_delete_range.deleted, previous: items(response_delete_range.prev_kvs) }
     const previous = response_put?.prev_kv && item(response_put.prev_kv)

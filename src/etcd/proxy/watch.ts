@@ -2,6 +2,7 @@
  * One watch of the store's, from the feed; from a watch of its own at etcd while it is further back than the feed goes. A reader that is slow
  * holds up nobody: his place is a revision, and what is no longer kept he reads from etcd. Next: actor.ts.
  */
+import { CodedError } from '../../base/errors.js'
 import type { Context } from '../../kernel/context.js'
 import type { Stream } from '../../kernel/stream.js'
 import { inRange, type OrderRange, orderOf, orderRange } from '../../store/mvcc/key-order.js'
@@ -18,6 +19,8 @@ export interface Watches {
   serve(params: WatchParams, stream: Stream<never, WatchItem>, owner: string): Promise<void>
   /** Tells the watches of this owner how far they are, as soon as they have got to this revision. */
   progress(owner: string, revision: number): void
+  /** Ends every watch with 'Compacted', so that its owner lists again. */
+  expire(revision: number): void
   readonly count: number
 }
 
@@ -25,6 +28,7 @@ interface Watcher {
   readonly owner: string
   readonly range: OrderRange
   readonly params: WatchParams
+  readonly fail: (error: CodedError) => void
   /** The first revision that it has not seen. */
   next: number
   /** The last revision it was told of. */
@@ -60,6 +64,7 @@ export function createWatches(context: Context, link: EtcdLink, answers: Answers
     try {
       for await (const change of changesFrom(link, answers, watcher.next, enough.signal)) {
         await pass(watcher, change, stream)
+        if (signal.aborted) return
         feed.open(watcher.next)
         if (watcher.next >= feed.oldest) return
       }
@@ -76,7 +81,8 @@ export function createWatches(context: Context, link: EtcdLink, answers: Answers
   }
 
   async function follow(watcher: Watcher, stream: Stream<never, WatchItem>, signal: AbortSignal): Promise<void> {
-    feed.open(watcher.next)
+    // From the present: a feed that replayed the past would outrun the watcher, which would then fetch it all again.
+    if (feed.oldest === Number.POSITIVE_INFINITY) feed.open((await now()) + 1)
     while (!signal.aborted) {
       if (watcher.next < feed.oldest) {
         await catchUp(watcher, stream, signal)
@@ -106,8 +112,12 @@ export function createWatches(context: Context, link: EtcdLink, answers: Answers
     },
     async serve(params, stream, owner) {
       const next = params.startRevision || (await now()) + 1
-      const watcher: Watcher = { owner, range: orderRange(params), params, next, told: next - 1, wanted: 0, wake: undefined }
       const over = new AbortController()
+      const fail = (error: CodedError): void => {
+        over.abort()
+        stream.close(error)
+      }
+      const watcher: Watcher = { owner, fail, range: orderRange(params), params, next, told: next - 1, wanted: 0, wake: undefined }
       void stream.closed.then(() => {
         over.abort()
         watcher.wake?.()
@@ -122,6 +132,9 @@ export function createWatches(context: Context, link: EtcdLink, answers: Answers
         watchers.delete(watcher)
         over.abort()
       }
+    },
+    expire(compactRevision) {
+      for (const { fail } of watchers) fail(new CodedError('Compacted', "etcd's revision went backwards", { details: { compactRevision } }))
     },
     progress(owner, revision) {
       for (const watcher of watchers) {

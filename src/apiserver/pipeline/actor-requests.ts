@@ -1,0 +1,112 @@
+/** Passes requests that arrive as actor messages to the pipeline. */
+import { unreachable } from '../../base/assert.js'
+import { joinBytes } from '../../base/bytes.js'
+import { CodedError } from '../../base/errors.js'
+import { limits } from '../../base/limits.js'
+import type { Received } from '../../kernel/behaviour.js'
+import type { Stream } from '../../kernel/stream.js'
+import { userOfSender } from '../authn/sender.js'
+import type { Incoming, Reply } from '../ports/listener.js'
+import type { ApiFrame, ApiRequest, ApiResponse } from '../protocol.js'
+import type { Pipeline } from './pipeline.js'
+
+/** Leaves room in the message for the headers. */
+const bodyBytesMax = limits.messageBytesMax - 2 * 1024 * 1024
+
+export async function answerCall(pipeline: Pipeline, request: ApiRequest, received: Received): Promise<ApiResponse> {
+  const reply = await pipeline.serveAs(userOfSender(received.from), incomingOf(request, received))
+  if (reply.type === 'stream' || reply.type === 'whole') {
+    const body = reply.type === 'whole' ? bytesOf(reply.body) : await collect(reply.chunks)
+    if (body && body.length <= bodyBytesMax) return { status: reply.status, headers: flat(reply.headers), body }
+    // A deletecollection cannot be repeated as a stream, and may return a Status instead of the deleted objects.
+    if (request.method === 'DELETE' && reply.status === 200)
+      return { status: 200, headers: { 'content-type': 'application/json' }, body: bytesOf(successStatus) }
+    throw new CodedError('ResponseTooLarge', `The response to ${request.method} ${request.path} exceeds ${bodyBytesMax} bytes`)
+  }
+  if (reply.type === 'cut') throw connectionBroken()
+  return { status: 400, headers: { 'content-type': 'text/plain' }, body: bytesOf('Upgrade requests have no meaning here\n') }
+}
+
+export async function answerStream(
+  pipeline: Pipeline,
+  request: ApiRequest,
+  stream: Stream<unknown, ApiFrame>,
+  received: Received,
+): Promise<void> {
+  const gone = new AbortController()
+  void stream.closed.then(() => gone.abort())
+  const reply = await pipeline.serveAs(userOfSender(received.from), incomingOf(request, { ...received, signal: gone.signal }))
+  switch (reply.type) {
+    case 'whole':
+      await stream.send({ head: { status: reply.status, headers: flat(reply.headers) } })
+      return sendBytes(stream, bytesOf(reply.body))
+    case 'stream':
+      await stream.send({ head: { status: reply.status, headers: flat(reply.headers) } })
+      for await (const chunk of reply.chunks) await sendBytes(stream, bytesOf(chunk))
+      return
+    case 'cut':
+      throw connectionBroken()
+    case 'websocket':
+    case 'raw':
+      return stream.send({ head: { status: 400, headers: {} } })
+    default:
+      return unreachable(reply)
+  }
+}
+
+/** Undefined if the body does not fit a message. */
+async function collect(chunks: AsyncIterable<string | Uint8Array>): Promise<Uint8Array | undefined> {
+  const parts: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of chunks) {
+    parts.push(bytesOf(chunk))
+    size += chunk.length
+    if (size > bodyBytesMax) return undefined
+  }
+  return joinBytes(parts)
+}
+
+async function sendBytes(stream: Stream<unknown, ApiFrame>, bytes: Uint8Array): Promise<void> {
+  for (let at = 0; at < bytes.length; at += bodyBytesMax) await stream.send({ bytes: bytes.subarray(at, at + bodyBytesMax) })
+}
+
+function incomingOf(
+  { method, path, headers = {}, body = noBytes }: ApiRequest,
+  { from, signal }: Pick<Received, 'from' | 'signal'>,
+): Incoming {
+  const abort = new AbortController()
+  if (signal.aborted) abort.abort()
+  else signal.addEventListener('abort', () => abort.abort(), { once: true })
+  return {
+    method,
+    url: path,
+    headers,
+    values: (name) => (headers[name] === undefined ? [] : headers[name].split(',').map((one) => one.trim())),
+    body: () => Promise.resolve(body),
+    async *bodyStream() {
+      yield body
+    },
+    remote: from.name,
+    actor: from,
+    local: 'cast',
+    signal: abort.signal,
+    abort: () => abort.abort(),
+  }
+}
+
+/** To the cast a broken connection is what the server's death looks like: nobody knows what came of the request. */
+function connectionBroken(): CodedError {
+  return new CodedError('ActorDown', 'Cannot tell the outcome of the request: the connection broke')
+}
+
+const successStatus = JSON.stringify({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' })
+const noBytes = new Uint8Array(0)
+const encoder = new TextEncoder()
+
+function bytesOf(text: string | Uint8Array): Uint8Array {
+  return typeof text === 'string' ? encoder.encode(text) : text
+}
+
+function flat(headers: Extract<Reply, { type: 'whole' }>['headers']): Record<string, string> {
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, typeof value === 'string' ? value : value.join(', ')]))
+}
