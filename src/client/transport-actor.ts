@@ -18,6 +18,7 @@ import type { ApiRequest, ApiResponse, Transport } from './transport.js'
 const requestTimeoutMsDefault = 32_000
 /** The longest nap while waiting for an API server; the monitor normally ends it at once. */
 const retryDelayMsMax = 1_000
+const absentDelayMs = 250
 
 /** A Transport to whichever API server runs. */
 export function createActorTransport(context: Context): Transport {
@@ -45,7 +46,8 @@ export function createActorTransport(context: Context): Transport {
       } catch (error) {
         if (codeOf(error) === 'ResponseTooLarge' && params.method === 'GET') return streamed(params, signal, deadline)
         moveOn(asked, error)
-        const delay = backoff.next()
+        // The monitor reports a server that comes up, so there is no need to poll quickly for one.
+        const delay = Math.max(backoff.next(), codeOf(error) === 'ActorNotRunning' ? Math.min(absentDelayMs, left / 2) : 0)
         if (!isRetryable(params, codeOf(error)) || clock.monotonic() + delay >= deadline) throw error
         await (asked === name ? serverOrDelay(context, name, delay, signal) : sleep(clock, 1, signal))
       }

@@ -1,11 +1,9 @@
 /** Connections that are taken over: port-forward in its three forms, exec over SPDY as older kubectl speaks it, and proxies. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { realpathSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
 import https from 'node:https'
 import { connect } from 'node:net'
-import { dirname, join } from 'node:path'
 import { PassThrough, Writable } from 'node:stream'
 import { KubeConfig, PortForward } from '@kubernetes/client-node'
 import t from 'tap'
@@ -51,16 +49,6 @@ async function start(): Promise<FrontWorld> {
   })
   if (patched.status !== 200) throw new Error(patched.text)
   return world
-}
-
-/** Another version of kubectl beside the one that tests use; undefined where there is none. */
-function olderKubectl(version: string): string | undefined {
-  const path = kubectlPath()
-  try {
-    return path && realpathSync(join(dirname(path), `kubectl.${version}`))
-  } catch {
-    return undefined
-  }
 }
 
 /** What comes back over a connection to a forwarded port. */
@@ -161,16 +149,19 @@ t.test('streams', { skip: noKubectl() }, async (t) => {
     t.match(stderr, /error forwarding port 81 to pod p: connection refused/)
   })
 
-  const older = olderKubectl('1.29')
-  t.test('older kubectl speaks SPDY itself', { skip: older ? false : 'there is no kubectl 1.29 here' }, async (t) => {
-    const stderr = await forwarded(older as string, world.kubeconfig, async (port) => {
+  t.test('kubectl speaks SPDY when WebSockets are turned off', async (t) => {
+    for (const name of ['KUBECTL_REMOTE_COMMAND_WEBSOCKETS', 'KUBECTL_PORT_FORWARD_WEBSOCKETS']) {
+      process.env[name] = 'false'
+      t.teardown(() => delete process.env[name])
+    }
+    const stderr = await forwarded(kubectlPath() as string, world.kubeconfig, async (port) => {
       t.equal(await talk(port, 'hello'), 'HELLO')
     })
     t.match(stderr, /connection refused/)
     const run = (args: string[], input = '') =>
       new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
         const child = execFile(
-          older as string,
+          kubectlPath() as string,
           args,
           { env: { ...process.env, KUBECONFIG: world.kubeconfig }, timeout: 30_000, maxBuffer: 1e7 },
           (error, stdout, stderr) => resolve({ code: error?.code ?? 0, stdout, stderr }),

@@ -434,14 +434,13 @@ t.test('a server that stops ends its watches and lets go of its connections', as
         headers: { authorization: `Bearer ${adminToken}` },
       },
       (response) => {
-        response.once('data', () => (closed = world.close(60_000)))
+        response.once('data', () => (closed = world.close(3_600_000)))
         response.on('end', () => resolve('end')).on('error', reject)
       },
     )
   })
   t.equal(await ended, 'end')
-  await closed
-  t.pass('no connection had to be cut')
+  await t.resolves(closed, 'it closes without waiting for the grace period of an hour')
   agent.destroy()
 })
 

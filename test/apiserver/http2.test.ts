@@ -233,6 +233,23 @@ test('HTTP/1.1: a request that arrives while the server is busy is not lost to t
   t.match(String(await socket.toArray()), /200 OK/)
 })
 
+test('HTTP/1.1: a large request that arrives before the previous response has drained is answered', async (t) => {
+  let arrived = () => {}
+  const { listening } = await listen(t, async (incoming) => {
+    if (incoming.method === 'GET') return whole(Buffer.alloc(20_000_000))
+    arrived()
+    return whole(`got ${(await incoming.body().catch(() => '')).length}`)
+  })
+  const socket = connectTls({ port: listening.port, host: '127.0.0.1', ca: pki.caCertificate })
+  socket.write('GET / HTTP/1.1\r\nhost: x\r\n\r\n')
+  await once(socket, 'readable')
+  socket.write(`PATCH / HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 60000\r\n\r\n${'x'.repeat(60_000)}`)
+  await new Promise<void>((resolve) => {
+    arrived = resolve
+  })
+  t.equal(String(Buffer.concat(await socket.toArray()).subarray(-9)), 'got 60000')
+})
+
 test('a client that resets requests faster than they finish is disconnected', async (t) => {
   const { session } = await listen(t, () => new Promise(() => {}), { streamsMax: 2 })
   await once(session, 'remoteSettings')

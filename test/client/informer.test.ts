@@ -281,3 +281,19 @@ t.test('events of one kind count, many alike are combined, a flood is muted', as
   t.equal(world.api.all('events').length, 11 + 25 - 17, 'the burst of 25 is used up')
   world.stop()
 })
+
+t.test('an informer that keeps failing reports a problem until it recovers', async (t) => {
+  const world = createWorld(1)
+  const { context, client } = world.actor('watcher')
+  let problem: string | undefined
+  const failing = { ...client, list: () => Promise.reject(new Error('forbidden')) }
+  const informer = createInformer({ ...context, problem: (_key, message) => void (problem = message) }, failing, pods)
+  context.spawn('informer', () => informer.run())
+  await world.run(5_000)
+  t.equal(problem, undefined, 'a short failure is not reported')
+  await world.run(40_000)
+  t.equal(problem, 'Cannot list and watch pods: forbidden')
+  failing.list = client.list
+  await world.run(70_000)
+  t.equal(problem, undefined)
+})

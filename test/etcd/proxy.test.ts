@@ -16,7 +16,7 @@ const put = (key: string, value = '') => ({ type: 'put', key, value: bytes(value
 const write = (client: StoreClient, ...keys: string[]) => client.txn({ compare: [], success: keys.map((key) => put(key)), failure: [] })
 
 /** Passes bytes on to a port, until it is told to swallow what comes and to break the connection. */
-async function brittle(port: number): Promise<{ readonly port: number; armed: boolean; close(): void }> {
+async function brittle(port: number): Promise<{ readonly port: number; armed: boolean; received: number; close(): void }> {
   const sockets = new Set<Socket>()
   const server = createServer((socket) => {
     const there = connect(port, '127.0.0.1')
@@ -28,7 +28,10 @@ async function brittle(port: number): Promise<{ readonly port: number; armed: bo
       if (way.armed) for (const one of [socket, there]) one.destroy()
       else there.write(chunk)
     })
-    there.on('data', (chunk) => socket.write(chunk))
+    there.on('data', (chunk) => {
+      way.received += chunk.length
+      socket.write(chunk)
+    })
     socket.on('close', () => there.destroy())
     there.on('close', () => socket.destroy())
   })
@@ -36,6 +39,7 @@ async function brittle(port: number): Promise<{ readonly port: number; armed: bo
   const way = {
     port: (server.address() as { port: number }).port,
     armed: false,
+    received: 0,
     close() {
       for (const socket of sockets) socket.destroy()
       server.close()
@@ -225,5 +229,19 @@ t.test('an etcd behind the store protocol', { skip: noTool('etcd') }, async (t) 
     await createStoreClient(self, ['brittle']).txn(txn)
     const large = { compare: [], success: [put('large', 'x'.repeat(2 * 1024 * 1024))], failure: [] }
     await t.rejects(ref.call('txn', large), { code: 'InvalidRequest', message: /larger than max|too large/ })
+  })
+
+  await t.test('a range larger than a message is fetched from etcd once', async (t) => {
+    const client = createStoreClient(context as Context, ['brittle'])
+    way.armed = false
+    await client.readRevision()
+    for (let i = 10; i < 30; i++) await client.txn({ compare: [], success: [put(`large/${i}`, 'x'.repeat(1e6))], failure: [] })
+    const before = way.received
+    const { items } = await client.range({ key: 'large/', end: 'large0' })
+    t.strictSame(
+      items.map(({ key }) => key),
+      Array.from({ length: 20 }, (_, i) => `large/${i + 10}`),
+    )
+    t.ok(way.received - before < 22e6, `${way.received - before} bytes`)
   })
 })

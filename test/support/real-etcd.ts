@@ -60,6 +60,7 @@ export async function realEtcd(...flags: string[]): Promise<RealEtcd> {
 /** One that can be killed and comes back with what it had. */
 export interface DurableEtcd {
   readonly url: string
+  readonly directory: string
   start(): Promise<void>
   /** As kill -9. */
   kill(): Promise<void>
@@ -82,6 +83,7 @@ export async function durableEtcd(tls?: { readonly ca: string; readonly certific
   let child: ChildProcess | undefined
   const etcd: DurableEtcd = {
     url,
+    directory,
     async start() {
       const started = spawn('etcd', args, { stdio: 'ignore' })
       child = started

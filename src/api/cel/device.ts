@@ -2,6 +2,7 @@
  * Expressions that choose devices: over `device`, with its driver, attributes and capacities
  * (k8s.io/dynamic-resource-allocation's cel/compile.go, as it is by default).
  */
+import { getOwn } from '../../base/records.js'
 import type { Device } from '../types/resource-v1.js'
 import { deviceValue } from './device-value.js'
 import { type Environment, functions } from './environment.js'
@@ -57,7 +58,7 @@ function sizeAt([variable, ...steps]: readonly string[]): number | undefined {
   for (const step of steps) {
     if (step === '@items' || step === '@values') at = at?.values
     else if (step === '@keys') at = at?.keys
-    else at = at?.fields?.[step] ?? at?.named
+    else at = getOwn(at?.fields, step) ?? at?.named
   }
   return at?.max
 }

@@ -1,4 +1,5 @@
 /** Names of fields as expressions must write them: `x-y` is `x__dash__y` (apiserver's pkg/cel/escaping.go). */
+import { getOwn } from '../../base/records.js'
 
 const reserved = new Set(
   'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(' '),
@@ -9,7 +10,7 @@ const letters: ReadonlyMap<string, string> = new Map(Object.entries(words).map((
 /** The name in an expression; undefined when there is no way to write it. */
 export function escapeName(name: string): string | undefined {
   if (name === '' || /^[0-9]|[^a-zA-Z0-9_./-]/.test(name)) return undefined
-  return reserved.has(name) ? `__${name}__` : name.replace(/__|[-./]/g, (part) => words[part] ?? part)
+  return reserved.has(name) ? `__${name}__` : name.replace(/__|[-./]/g, (part) => getOwn(words, part) ?? part)
 }
 
 /** Words that have a meaning of their own; fields may be called so all the same. */

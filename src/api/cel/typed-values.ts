@@ -1,4 +1,5 @@
 /** Parsed JSON seen through its schema (apiserver's pkg/cel/common/valuesunstructured.go). Nothing is copied. */
+import { getOwn } from '../../base/records.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from '../validation/apiextensions/schema-parts.js'
 import { equal, equalLists, noOverload } from './compare.js'
 import { withTypeAndMeta } from './declarations.js'
@@ -188,7 +189,7 @@ class TypedMap extends Mapping {
   #look(key: string): Value | undefined {
     const name = this.#isObject ? unescapeName(key) : key
     if (name === undefined || !Object.hasOwn(this.#data, name)) return undefined
-    const value = this.#data[name]
+    const value = getOwn(this.#data, name)
     const schema = this.#schemaOf(name)
     if (value === undefined || !schema || (this.#isObject && value === null)) return undefined
     return typedValue(value, schema)
@@ -209,7 +210,7 @@ class TypedMap extends Mapping {
         const isEqual = equal(own, others)
         if (isEqual !== true) return isEqual
       } else if (!(other instanceof TypedMap)) return noOverload()
-      else if (name in other.#data && equal(fromJson(value), fromJson(other.#data[name])) !== true) return false
+      else if (Object.hasOwn(other.#data, name) && equal(fromJson(value), fromJson(getOwn(other.#data, name))) !== true) return false
     }
     return true
   }

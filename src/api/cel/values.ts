@@ -2,6 +2,7 @@
  * Values as expressions see them. Booleans, strings and null are JavaScript's; a bigint is an int, a number a double, bytes
  * are a Uint8Array. An error is a value too (`Fault`): `&&`, `||` and loops look past it where they may.
  */
+import { getOwn } from '../../base/records.js'
 
 /** Why something has no value. */
 export class Fault {
@@ -216,7 +217,7 @@ export class JsonMap extends Mapping {
     this.data = data
   }
   #present(): readonly string[] {
-    this.#names ??= Object.keys(this.data).filter((name) => this.data[name] !== undefined)
+    this.#names ??= Object.keys(this.data).filter((name) => getOwn(this.data, name) !== undefined)
     return this.#names
   }
   get size(): number {
@@ -224,7 +225,7 @@ export class JsonMap extends Mapping {
   }
   find(key: Value): Value | undefined {
     if (typeof key !== 'string' || !Object.hasOwn(this.data, key)) return undefined
-    const value = this.data[key]
+    const value = getOwn(this.data, key)
     return value === undefined ? undefined : fromJson(value)
   }
   keys(): Iterable<Value> {

@@ -6,10 +6,11 @@
  * The first misfit of a type is remembered and decoding goes on; an error of a type that decodes itself (time, quantity,
  * int-or-string) ends it at once and wins. Both are thrown as DecodeError.
  */
+import { put } from '../../base/records.js'
 import type { ObjectSchema, TypeSchema } from '../schema/types.js'
 import { exact, exactJson } from './exact-json.js'
 import { goTypeOf } from './go-names.js'
-import { NumberLiteral, put, wholeNumber } from './json-text.js'
+import { NumberLiteral, wholeNumber } from './json-text.js'
 import { assemble, layoutOf, zeroElement } from './layout.js'
 import { canonicalBase64, canonicalQuantity, canonicalTime, ScalarError } from './scalars.js'
 

@@ -2,9 +2,10 @@
  * Objects to the form that Kubernetes writes: fields in Go's order, without what omitempty leaves out, with what Go
  * writes even when there is nothing (`"lastProbeTime": null`, `"status": {}`). Objects inside the server hold no nulls.
  */
+import { put } from '../../base/records.js'
 import type { CustomForm, FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { exactJson } from './exact-json.js'
-import { ordered, put } from './json-text.js'
+import { ordered } from './json-text.js'
 import { layoutOf, zeroOf } from './layout.js'
 
 /** The object as Kubernetes writes it. Members that the schema does not know are left out. Shares nothing that it changes. */

@@ -3,7 +3,8 @@
  * were: a number beyond 2^53 is a bigint here, and only text that has a long row of digits is read the slow way.
  * What is beyond 64 bits is the nearest double, as upstream has it.
  */
-import { JsonSyntaxError, NumberLiteral, parseJson, put } from './json-text.js'
+import { put } from '../../base/records.js'
+import { JsonSyntaxError, NumberLiteral, parseJson } from './json-text.js'
 
 /** The value without NumberLiterals, its whole numbers exact. */
 export function exact(value: unknown): unknown {

@@ -4,7 +4,9 @@
  *
  * Next: decode.ts.
  */
+
 import { limits } from '../../base/limits.js'
+import { put } from '../../base/records.js'
 
 /** A number whose text says more than its value: a fraction, an exponent, or more digits than a double holds. */
 export class NumberLiteral {
@@ -53,12 +55,6 @@ export function ordered(value: unknown): unknown {
   const copy: Record<string, unknown> = {}
   for (const key of Object.keys(value).sort()) put(copy, key, ordered((value as Record<string, unknown>)[key]))
   return copy
-}
-
-/** Sets a key that may be `__proto__`. */
-export function put(object: Record<string, unknown>, key: string, value: unknown): void {
-  if (key === '__proto__') Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true })
-  else object[key] = value
 }
 
 /** Deeper documents are refused: every thread's stack must hold the recursion here and in whatever walks the value. */

@@ -3,8 +3,8 @@
  * written out in order without a lookup by name for each field it might have.
  */
 
+import { put } from '../../base/records.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
-import { put } from './json-text.js'
 
 export interface Layout {
   readonly fields: readonly FieldSchema[]

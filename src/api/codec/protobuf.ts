@@ -6,9 +6,10 @@
  *
  * Next: wire forms of single types in protobuf-scalars.ts, what is around messages in protobuf-frames.ts.
  */
+
 import protobuf from 'protobufjs/minimal.js'
+import { put } from '../../base/records.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
-import { put } from './json-text.js'
 import { assemble, layoutOf, zeroElement, zeroOf } from './layout.js'
 import { envelopeOf, protobufMagic, type TypeMeta } from './protobuf-frames.js'
 import { ProtobufError, readScalar, writeScalar } from './protobuf-scalars.js'

@@ -2,7 +2,9 @@
  * YAML to JSON values as sigs.k8s.io/yaml reads it: YAML 1.1 (`yes` is true, 0777 is octal), timestamps stay text, keys
  * that are numbers or booleans become strings, and a key that comes twice is reported. Writing is in yaml-text.ts.
  */
+
 import { Composer, type CST, type Document, isMap, Lexer, type Pair, Parser, type Scalar, visit, type YAMLMap } from 'yaml'
+import { put } from '../../base/records.js'
 import { wholeNumber } from './json-text.js'
 
 /**
@@ -134,8 +136,7 @@ function jsonOf(value: unknown, depth: number): unknown {
   for (const [key, member] of value) {
     const name = keyText(key)
     const json = jsonOf(member, depth + 1)
-    if (name === '__proto__') Object.defineProperty(object, name, { value: json, enumerable: true, configurable: true, writable: true })
-    else object[name] = json
+    put(object, name, json)
   }
   return object
 }

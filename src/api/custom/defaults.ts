@@ -1,4 +1,5 @@
 /** Fills in what the schema of a custom resource says of absent fields (apiextensions-apiserver's schema/defaulting). */
+import { getOwn, put } from '../../base/records.js'
 import { additionalOf, itemsOf, type Schema } from '../validation/apiextensions/schema-parts.js'
 import { isFields, propertyOf } from './prune.js'
 
@@ -21,12 +22,12 @@ export function fillDefaults(value: unknown, schema: Schema | undefined): void {
   if (!isFields(value)) return
   for (const [name, property] of Object.entries(schema.properties ?? {}))
     if (hasDefault(property) && (!Object.hasOwn(value, name) || isVoid(value[name], property)))
-      value[name] = structuredClone(property.default)
+      put(value, name, structuredClone(property.default))
   const additional = additionalOf(schema)?.schema
   for (const name of Object.keys(value)) {
     const property = propertyOf(schema, name)
-    if (!property && additional && isVoid(value[name], additional)) value[name] = structuredClone(additional.default ?? null)
-    fillDefaults(value[name], property ?? additional)
+    if (!property && additional && isVoid(getOwn(value, name), additional)) put(value, name, structuredClone(additional.default ?? null))
+    fillDefaults(getOwn(value, name), property ?? additional)
   }
 }
 

@@ -5,6 +5,7 @@
  *
  * Next: prune.ts; versions.ts for what comes out of the store.
  */
+import { getOwn } from '../../base/records.js'
 import { DecodeError, type DecodeResult, decodeValue } from '../codec/decode.js'
 import { NumberLiteral, ordered } from '../codec/json-text.js'
 import type { CustomForm, ObjectSchema } from '../schema/types.js'
@@ -71,7 +72,7 @@ function embedded(value: unknown, schema: Schema | undefined, path: FieldPath, m
 
 function embeddedResource(value: Record<string, unknown>, path: FieldPath, metadata: ObjectSchema, unknown: string[]): void {
   const refuse = (name: string, why: string): never => {
-    const { field: at, detail } = invalid(path.child(name), value[name], why)
+    const { field: at, detail } = invalid(path.child(name), getOwn(value, name), why)
     throw new DecodeError(`${at}: ${detail}`)
   }
   for (const name of ['apiVersion', 'kind'])

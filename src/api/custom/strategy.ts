@@ -1,4 +1,5 @@
 /** What no schema says of a custom resource (apiextensions-apiserver's pkg/registry/customresource). */
+import { putAll } from '../../base/records.js'
 import type { Strategy } from '../kind.js'
 import type { KubeObject } from '../meta/object.js'
 import { formatValue } from '../patch/go-format.js'
@@ -52,7 +53,7 @@ function keepAllButStatus(object: KubeObject, old: KubeObject): void {
   const { status } = object
   const { managedFields } = object.metadata
   for (const name of Object.keys(object)) delete object[name]
-  Object.assign(object, structuredClone(old))
+  putAll(object, structuredClone(old))
   if (managedFields) object.metadata.managedFields = managedFields
   else delete object.metadata.managedFields
   if (status === undefined) delete object.status

@@ -1,4 +1,5 @@
 /** Shares of devices: what a request takes of each capacity, and whether that is left (structured allocator's consumable_capacity.go). */
+import { getOwn } from '../../base/records.js'
 import { Quantity } from '../meta/quantity.js'
 import type { CapacityRequestPolicy, CapacityRequirements, Device, DeviceCapacity } from '../types/resource-v1.js'
 import type { Consumed } from './in-use.js'
@@ -14,7 +15,7 @@ export function hasRoom(wanted: CapacityRequirements | undefined, device: Device
   const { capacity = {} } = device
   if (Object.keys(wanted?.requests ?? {}).some((name) => !Object.hasOwn(capacity, name))) return false
   for (const [name, amount] of consumedBy(wanted, device)) {
-    const { value = '0', requestPolicy } = capacity[name] ?? {}
+    const { value = '0', requestPolicy } = getOwn(capacity, name) ?? {}
     if (!isAllowed(amount, requestPolicy)) return false
     if (amount.add(taken.get(name) ?? Quantity.zero).cmp(Quantity.parse(value)) > 0) return false
   }

@@ -1,4 +1,5 @@
 /** What the devices of a claim must have in common, or must each have for itself. */
+import { getOwn } from '../../base/records.js'
 import type { Device, DeviceAttribute, DeviceConstraint } from '../types/resource-v1.js'
 import { isMeant, type Wish } from './requests.js'
 
@@ -32,7 +33,7 @@ export function constraintOf({ requests, matchAttribute, distinctAttribute }: De
 /** By its full name, or by its name alone if it is in its driver's domain. */
 function attributeOf(name: string, driver: string, { attributes = {} }: Device): DeviceAttribute | undefined {
   const own = name.startsWith(`${driver}/`) ? name.slice(driver.length + 1) : name
-  return attributes[name] ?? attributes[own]
+  return getOwn(attributes, name) ?? getOwn(attributes, own)
 }
 
 /** Values are the same when their types are as well. */

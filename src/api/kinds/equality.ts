@@ -1,4 +1,5 @@
 /** Whether two parts of objects say the same; what strategies count changes by. */
+import { getOwn } from '../../base/records.js'
 
 /** Plain data, order of members aside; what is undefined, null or empty counts as absent, as in Go. */
 export function saysTheSame(a: unknown, b: unknown): boolean {
@@ -7,7 +8,7 @@ export function saysTheSame(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) || Array.isArray(b))
     return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => saysTheSame(item, b[i]))
   const [x, y] = [a as Record<string, unknown>, b as Record<string, unknown>]
-  return [...Object.keys(x), ...Object.keys(y)].every((name) => saysTheSame(x[name], y[name]))
+  return [...Object.keys(x), ...Object.keys(y)].every((name) => saysTheSame(getOwn(x, name), getOwn(y, name)))
 }
 
 /** Absent, or a list or map of nothing (apiequality.Semantic makes no difference between the two). */

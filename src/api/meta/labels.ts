@@ -2,6 +2,7 @@
  * Label selectors, as text (`app=web,tier in (a,b),!canary`) and as the LabelSelector object, brought to one form and
  * matched. Grammar and error texts: k8s.io/apimachinery/pkg/labels and apis/meta/v1/helpers.go.
  */
+import { getOwn } from '../../base/records.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, required } from '../validation/field-path.js'
 import { isLabelValue, isQualifiedName } from '../validation/names.js'
 import { SelectorError } from './fields.js'
@@ -26,7 +27,7 @@ export type LabelQuery = readonly LabelRequirement[] | 'nothing'
 /** Whether the labels meet the query. */
 export function matchesLabels(query: LabelQuery, labels: Labels | undefined): boolean {
   if (query === 'nothing') return false
-  return query.every((requirement) => meets(requirement, labels?.[requirement.key]))
+  return query.every((requirement) => meets(requirement, getOwn(labels, requirement.key)))
 }
 
 function meets({ operator, values }: LabelRequirement, value: string | undefined): boolean {
@@ -85,7 +86,7 @@ export function labelSelectorQuery(selector: Readonly<LabelSelector> | undefined
   if (!selector) return 'nothing'
   const requirements = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => requirement(key, '=', [value]))
   for (const { key, operator, values } of selector.matchExpressions ?? []) {
-    const known = objectOperators[operator]
+    const known = getOwn(objectOperators, operator)
     if (known === undefined) throw new SelectorError(`${JSON.stringify(operator)} is not a valid label selector operator`)
     requirements.push(requirement(key, known, values ?? []))
   }

@@ -2,12 +2,13 @@
  * Node selectors and node affinity judged (k8s.io/component-helpers/scheduling/corev1/nodeaffinity). Asked by whoever
  * decides where a pod may go: the scheduler's plugins and DaemonSets.
  */
+import { getOwn } from '../../base/records.js'
 import type { Node, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Pod } from '../types/core-v1.js'
 
 /** Whether spec.nodeSelector and the required node affinity of `pod` admit `node`. */
 export function matchesRequiredNodeAffinity(pod: Pod, node: Node): boolean {
   const labels = node.metadata.labels ?? {}
-  for (const [key, value] of Object.entries(pod.spec?.nodeSelector ?? {})) if (labels[key] !== value) return false
+  for (const [key, value] of Object.entries(pod.spec?.nodeSelector ?? {})) if (getOwn(labels, key) !== value) return false
   const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
   return !required || matchesNodeSelector(required, node)
 }
@@ -22,7 +23,7 @@ export function matchesNodeSelectorTerm({ matchExpressions = [], matchFields = [
   if (matchExpressions.length + matchFields.length === 0) return false
   const labels = node.metadata.labels ?? {}
   return (
-    matchExpressions.every((requirement) => meetsRequirement(requirement, labels[requirement.key])) &&
+    matchExpressions.every((requirement) => meetsRequirement(requirement, getOwn(labels, requirement.key))) &&
     matchFields.every((requirement) => meetsRequirement(requirement, requirement.key === 'metadata.name' ? node.metadata.name : undefined))
   )
 }

@@ -3,6 +3,7 @@
  * knows less than version 3, and kubectl takes what it is told too little of for wrong: there it is told nothing
  * (apiextensions-apiserver's pkg/controller/openapi/{builder,v2}).
  */
+import { getOwn } from '../../base/records.js'
 import { definitionNameOf } from '../custom/schema.js'
 import type { Kind } from '../kind.js'
 import type { JSONSchemaProps } from '../types/apiextensions-v1.js'
@@ -111,7 +112,9 @@ function toVersion2(schema: Schema): Json {
   const { properties, items, additionalProperties, ...plain } = rest
   const keepsUnknown = schema['x-kubernetes-preserve-unknown-fields'] === true
   const silent = nullable === true || keepsUnknown
-  const demanded = additionalOf(schema)?.schema?.nullable ? [] : (required ?? []).filter((name) => !schema.properties?.[name]?.nullable)
+  const demanded = additionalOf(schema)?.schema?.nullable
+    ? []
+    : (required ?? []).filter((name) => !getOwn(schema.properties, name)?.nullable)
   const untyped = nullable === true || (keepsUnknown && (type === 'object' || type === 'array'))
   return {
     ...plain,

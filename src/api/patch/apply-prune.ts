@@ -3,6 +3,7 @@
  * else owns it. Done in three steps, each on whole sets: take out all that was applied last time, put back what anyone
  * owns, put back what only seems to have been the manager's. Upstream: prune() in structured-merge-diff/merge/update.go.
  */
+import { getOwn } from '../../base/records.js'
 import type { KubeObject } from '../meta/object.js'
 import type { ObjectSchema } from '../schema/types.js'
 import { inVersion, type Version } from './field-owners.js'
@@ -39,8 +40,8 @@ export function withEmptied<T>(pruned: T, applied: unknown): T {
   if (pruned === null && typeof applied === 'object') return applied as T
   if (!isFields(pruned) || !isFields(applied)) return pruned
   const emptied = Object.entries(applied).flatMap(([name, value]) => {
-    const kept = withEmptied(pruned[name], value)
-    return kept === pruned[name] ? [] : [[name, kept]]
+    const kept = withEmptied(getOwn(pruned, name), value)
+    return kept === getOwn(pruned, name) ? [] : [[name, kept]]
   })
   return emptied.length === 0 ? pruned : { ...pruned, ...Object.fromEntries(emptied) }
 }

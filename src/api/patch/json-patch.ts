@@ -3,6 +3,7 @@
  * than the RFC (negative indexes, replace and test of what is absent) so are we, since clients rely on it. Whatever fails to
  * apply is a 422 without a word about why; upstream keeps the reason to itself.
  */
+import { getOwn, put } from '../../base/records.js'
 import { ApiError, badRequest } from '../meta/status.js'
 import { jsonKindOf } from './go-format.js'
 
@@ -138,15 +139,9 @@ function get(root: Json, path: string): Json {
 
 function add(root: Json, path: string, value: Json): void {
   const { container, key } = locate(root, path)
-  if (!Array.isArray(container)) set(container, key, value)
+  if (!Array.isArray(container)) put(container, key, value)
   else if (key === '-') container.push(value)
   else container.splice(index(key, container.length + 1, container.length), 0, value)
-}
-
-/** Own property, even for `__proto__`. */
-function set(container: Record<string, Json>, key: string, value: Json): void {
-  if (key === '__proto__') Object.defineProperty(container, key, { value, enumerable: true, configurable: true, writable: true })
-  else container[key] = value
 }
 
 function remove(root: Json, path: string): void {
@@ -164,7 +159,7 @@ function replace(holder: { root: Json }, path: string, value: Json): void {
   }
   const { container, key } = locate(holder.root, path)
   if (Array.isArray(container)) container[index(key, container.length, container.length - 1)] = value
-  else set(container, key, value)
+  else put(container, key, value)
 }
 
 function test(root: Json, path: string, expected: Json): void {
@@ -179,10 +174,10 @@ export function equalJson(a: Json, b: Json): boolean {
   if (!isObject(a) || !isObject(b)) return false
   let size = 0
   for (const key in a) {
-    if (a[key] === undefined) continue
+    if (getOwn(a, key) === undefined) continue
     if (!Object.hasOwn(b, key) || !equalJson(a[key], b[key])) return false
     size++
   }
-  for (const key in b) if (b[key] !== undefined) size--
+  for (const key in b) if (getOwn(b, key) !== undefined) size--
   return size === 0
 }

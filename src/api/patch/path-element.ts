@@ -3,6 +3,7 @@
  * `v:<item of a set as JSON>`, `i:<index>`. Here they are made from values, parsed, ordered and printed for people.
  * Upstream: structured-merge-diff/fieldpath (element.go, serialize-pe.go).
  */
+import { getOwn } from '../../base/records.js'
 import { exactJson, parseExact } from '../codec/exact-json.js'
 import type { TypeSchema } from '../schema/types.js'
 
@@ -55,7 +56,7 @@ function keyedElement(list: ListSchema, item: unknown): string {
   if (typeof item !== 'object' || Array.isArray(item)) throw new ItemError('associative list with keys may not have non-map elements')
   let text = ''
   for (const { name, default: preset } of keysOf(list)) {
-    const value = (item as Record<string, unknown>)[name] ?? preset
+    const value = getOwn(item as Record<string, unknown>, name) ?? preset
     if (value !== undefined) text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${exactJson(value)}`
   }
   if (text === '') {

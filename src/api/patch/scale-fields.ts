@@ -2,6 +2,7 @@
  * managedFields of the scale subresource: the owners of replicas in the main object are its owners in the Scale, and back.
  * Upstream: apimachinery/pkg/util/managedfields/scalehandler.go.
  */
+import { getOwn } from '../../base/records.js'
 import type { ManagedFieldsEntry } from '../meta/object.js'
 import { difference, emptySet, type FieldSet, hasPath, isEmptySet } from './field-set.js'
 import { decodeManaged, encodeManaged, identify, type Managed, type ManagerRecord } from './managed-fields.js'
@@ -25,7 +26,7 @@ export function scaleManagedFields(
 ): ManagedFieldsEntry[] | undefined {
   const scale: Managed = new Map()
   for (const [id, record] of decodeManaged(parent)) {
-    const path = paths[record.apiVersion]
+    const path = getOwn(paths, record.apiVersion)
     if (path !== undefined && hasPath(record.set, elements(path))) scale.set(id, { ...record, apiVersion: scaleVersion, set: scaleSet })
   }
   return encodeManaged(scale)
@@ -42,7 +43,7 @@ export function parentManagedFields(options: {
   const scale = byOwner(decodeManaged(options.scale))
   const parent: Managed = new Map()
   for (const [id, record] of decodeManaged(options.parent)) {
-    const path = paths[record.apiVersion]
+    const path = getOwn(paths, record.apiVersion)
     if (path === undefined) continue
     if (!hasPath(record.set, elements(path))) parent.set(id, record)
     else if (scale.delete(ownerOf(record, scaleVersion))) parent.set(id, record)
@@ -52,7 +53,7 @@ export function parentManagedFields(options: {
       if (!isEmptySet(set)) parent.set(id, { ...record, set })
     }
   }
-  const own = paths[apiVersion] ?? ['spec', 'replicas']
+  const own = getOwn(paths, apiVersion) ?? ['spec', 'replicas']
   for (const record of scale.values()) {
     if (!hasPath(record.set, scalePath)) continue
     // Upstream looks for its time among the main object's records, where there is none.

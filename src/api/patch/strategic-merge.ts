@@ -4,6 +4,7 @@
  * `$deleteFromPrimitiveList/<field>` and `$setElementOrder/<field>`, on which kubectl relies for order. Behaviour, order and
  * texts: k8s.io/apimachinery/pkg/util/strategicpatch/patch.go. Next: strategic-order.ts.
  */
+import { getOwn, put } from '../../base/records.js'
 import { ApiError, badRequest } from '../meta/status.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 import { formatValue } from './go-format.js'
@@ -49,15 +50,19 @@ function mergeMap(original: Fields, patch: Fields, place: Place): Fields {
       delete original[key]
       continue
     }
-    const current = original[key]
+    const current = getOwn(original, key)
     if (current === undefined || kindOf(current) !== kindOf(value)) {
       if (!deletion) take(original, key, value)
     } else if (Array.isArray(current) && Array.isArray(value)) {
       const { field, items } = listAt(place, key)
-      original[key] = deletion || strategyOf(field) === 'merge' ? mergeList(current, value, items, field?.patchMergeKey, deletion) : value
+      put(
+        original,
+        key,
+        deletion || strategyOf(field) === 'merge' ? mergeList(current, value, items, field?.patchMergeKey, deletion) : value,
+      )
     } else if (isFields(current) && isFields(value)) {
       const { field, type } = mapAt(place, key)
-      original[key] = strategyOf(field) === 'replace' ? value : mergeMap(current, value, type)
+      put(original, key, strategyOf(field) === 'replace' ? value : mergeMap(current, value, type))
     } else take(original, key, value)
   }
   return original
@@ -77,7 +82,7 @@ function replaceOrDelete(patch: Fields): Fields {
 function take(original: Fields, key: string, value: unknown): void {
   const kept = withoutDirectives(withoutNulls(value))
   if (kept === undefined) delete original[key]
-  else original[key] = kept
+  else put(original, key, kept)
 }
 
 function withoutNulls(value: unknown): unknown {
@@ -123,7 +128,7 @@ function applyElementOrder(original: Fields, patch: Fields, directiveKey: string
   delete patch[directiveKey]
   if (!Array.isArray(order)) throw wrongType([], order)
   const key = afterSlash(directiveKey, setOrder, badOrder)
-  const [current, changes] = [original[key], patch[key]]
+  const [current, changes] = [getOwn(original, key), getOwn(patch, key)]
   if (current !== undefined && !Array.isArray(current)) throw wrongType([], current)
   if (changes !== undefined && !Array.isArray(changes)) throw wrongType([], changes)
   const { field, items } = listAt(place, key)
@@ -133,7 +138,7 @@ function applyElementOrder(original: Fields, patch: Fields, directiveKey: string
   const merged = mergeOrTake(current, changes, items, field)
   const [listed, others] = partition(merged, order, mergeKey)
   elementKind([current ?? [], changes ?? []])
-  original[key] = orderElements({ patch: listed, others, patchOrder: order, serverOrder: current ?? [], mergeKey })
+  put(original, key, orderElements({ patch: listed, others, patchOrder: order, serverOrder: current ?? [], mergeKey }))
   delete patch[key]
 }
 

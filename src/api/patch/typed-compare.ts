@@ -3,6 +3,7 @@
  * values. Leaves are scalars, atomic lists and maps, and what is empty on both sides; a list with keys or of scalars is
  * compared item by item, whatever its order. Runs on every write, so equal parts are passed over early.
  */
+import { getOwn } from '../../base/records.js'
 import type { TypeSchema } from '../schema/types.js'
 import { type FieldFilter, type FieldSet, FieldSetBuilder, filterSet, union } from './field-set.js'
 import { equalJson } from './json-patch.js'
@@ -95,17 +96,18 @@ class Comparer {
 
   #fields(type: TypeSchema, before: Fields | undefined, after: Fields | undefined): void {
     for (const name in after) {
-      const right = after[name]
+      const right = getOwn(after, name)
       if (right === undefined) continue
-      const left = before === undefined ? undefined : (before[name] ?? impliedFrom(before, type, name))
+      const left = before === undefined ? undefined : (getOwn(before, name) ?? impliedFrom(before, type, name))
       this.#step(`f:${name}`, childType(type, name), left, right)
     }
     // What is new is there with all that Go writes.
     if (before === undefined && after !== undefined && !this.#literally)
-      for (const name of writtenAsNull(type)) if (after[name] === undefined) this.#step(`f:${name}`, childType(type, name), undefined, null)
+      for (const name of writtenAsNull(type))
+        if (getOwn(after, name) === undefined) this.#step(`f:${name}`, childType(type, name), undefined, null)
     for (const name in before) {
-      const left = before[name]
-      if (left === undefined || after?.[name] !== undefined) continue
+      const left = getOwn(before, name)
+      if (left === undefined || getOwn(after, name) !== undefined) continue
       const right = after === undefined || this.#literally ? undefined : impliedValue(namedField(type, name))
       this.#step(`f:${name}`, childType(type, name), left, right)
     }
@@ -144,7 +146,7 @@ class Comparer {
 
 /** null where Go would have null: a field that is there, and there with nothing. */
 function impliedFrom(before: Fields, type: TypeSchema, name: string): unknown {
-  return before[name] === null ? null : impliedValue(namedField(type, name))
+  return getOwn(before, name) === null ? null : impliedValue(namedField(type, name))
 }
 
 /** Items by element; throws ItemError for one that has none. */

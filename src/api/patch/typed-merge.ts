@@ -3,6 +3,7 @@
  * Nothing is removed by merging; a leaf in the configuration wins; a list keeps the configuration's order for what the
  * configuration has, and what only the live object has stays where it was between its neighbours.
  */
+import { getOwn, put } from '../../base/records.js'
 import type { TypeSchema } from '../schema/types.js'
 import { below, type FieldSet, isMember } from './field-set.js'
 import { elementOfItem } from './path-element.js'
@@ -30,13 +31,13 @@ export function mergeTyped(type: TypeSchema, live: unknown, applied: unknown): u
 function mergeFields(type: TypeSchema, live: Fields, applied: Fields): Fields {
   const out: Record<string, unknown> = {}
   for (const name of Object.keys(live)) {
-    const value = mergeTyped(childType(type, name), live[name], applied[name])
-    if (value !== undefined) out[name] = value
+    const value = mergeTyped(childType(type, name), getOwn(live, name), getOwn(applied, name))
+    if (value !== undefined) put(out, name, value)
   }
   for (const name of Object.keys(applied)) {
-    if (live[name] !== undefined) continue
-    const value = mergeTyped(childType(type, name), undefined, applied[name])
-    if (value !== undefined) out[name] = value
+    if (getOwn(live, name) !== undefined) continue
+    const value = mergeTyped(childType(type, name), undefined, getOwn(applied, name))
+    if (value !== undefined) put(out, name, value)
   }
   return out
 }
@@ -110,7 +111,7 @@ function removeFields(type: TypeSchema, fields: Fields, set: FieldSet): Fields |
   for (const [name, value] of Object.entries(fields)) {
     const element = `f:${name}`
     if (isMember(set[element])) continue
-    out[name] = removeInside(childType(type, name), value, below(set, element))
+    put(out, name, removeInside(childType(type, name), value, below(set, element)))
     isEmpty = false
   }
   return isEmpty ? null : out

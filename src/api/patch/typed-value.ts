@@ -3,6 +3,7 @@
  * is not there stands for. The rules are those of structured-merge-diff/typed over the schema that kube-openapi's schemaconv
  * makes of the published API. Next: typed-compare.ts, typed-merge.ts, typed-set.ts, typed-validate.ts.
  */
+import { getOwn } from '../../base/records.js'
 import type { FieldSchema, ObjectSchema, TypeSchema } from '../schema/types.js'
 
 /** A JSON object. */
@@ -20,7 +21,7 @@ export function asList(value: unknown): readonly unknown[] | undefined {
 
 /** Whether the object has no field (one that is undefined is none). */
 export function hasNoFields(fields: Fields | undefined): boolean {
-  for (const name in fields) if (fields[name] !== undefined) return false
+  for (const name in fields) if (getOwn(fields, name) !== undefined) return false
   return true
 }
 

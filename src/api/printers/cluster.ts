@@ -1,4 +1,5 @@
 /** Rows of nodes, namespaces, events and the small kinds of core/v1 (pkg/printers/internalversion/printers.go). */
+import { getOwn } from '../../base/records.js'
 import type { KubeObject } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
 import type { APIService } from '../types/apiregistration-v1.js'
@@ -91,7 +92,7 @@ export function resourceQuotaRow(object: KubeObject, now: number): unknown[] {
   const text = (amount: string | undefined): string => (Quantity.tryParse(amount) ?? Quantity.zero).toString()
   const cells = { requests: [] as string[], limits: [] as string[] }
   for (const [name, hard] of Object.entries(status?.hard ?? {}).sort(([a], [b]) => (a < b ? -1 : 1)))
-    cells[name.startsWith('limits.') ? 'limits' : 'requests'].push(`${name}: ${text(status?.used?.[name])}/${text(hard)}`)
+    cells[name.startsWith('limits.') ? 'limits' : 'requests'].push(`${name}: ${text(getOwn(status?.used, name))}/${text(hard)}`)
   return [metadata.name, cells.requests.join(', '), cells.limits.join(', '), createdAgo(object, now)]
 }
 

@@ -110,8 +110,17 @@ function podIsInScope(spec: PodSpec | undefined, { scopeName, operator, values }
   }
 }
 
-function claimIsInScope({ spec }: PersistentVolumeClaim, { scopeName, operator, values }: ScopedResourceSelectorRequirement): boolean {
-  return scopeName === 'VolumeAttributesClass' && isSelected(spec?.volumeAttributesClassName, operator, values)
+function claimIsInScope(
+  { spec, status }: PersistentVolumeClaim,
+  { scopeName, operator, values }: ScopedResourceSelectorRequirement,
+): boolean {
+  if (scopeName !== 'VolumeAttributesClass') return false
+  const classes = [
+    spec?.volumeAttributesClassName,
+    status?.currentVolumeAttributesClassName,
+    status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
+  ].filter(Boolean)
+  return (classes.length > 0 ? classes : [undefined]).some((name) => isSelected(name, operator, values))
 }
 
 function isSelected(value: string | undefined, operator: string, values: readonly string[] | undefined): boolean {
@@ -130,7 +139,7 @@ function isSelected(value: string | undefined, operator: string, values: readonl
 }
 
 function isBestEffort(spec: PodSpec | undefined): boolean {
-  const all = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
+  const all = [{ resources: spec?.resources }, ...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
   return !all.some(({ resources }) =>
     ['cpu', 'memory'].some((name) => resources?.requests?.[name] !== undefined || resources?.limits?.[name] !== undefined),
   )

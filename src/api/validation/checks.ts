@@ -5,6 +5,7 @@
  *
  * Next: field-path.ts (the errors), names.ts (the judges), core/pod-spec.ts (the largest user).
  */
+import { getOwn } from '../../base/records.js'
 import type { LabelSelector, ObjectMeta } from '../meta/object.js'
 import { Quantity } from '../meta/quantity.js'
 import { type FieldError, type FieldPath, field, forbiddenField, invalid, notSupported, required } from './field-path.js'
@@ -80,7 +81,7 @@ export function same(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) || Array.isArray(b))
     return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, i) => same(item, b[i]))
   const [x, y] = [a as Record<string, unknown>, b as Record<string, unknown>]
-  return [...new Set([...Object.keys(x), ...Object.keys(y)])].every((key) => same(x[key], y[key]))
+  return [...new Set([...Object.keys(x), ...Object.keys(y)])].every((key) => same(getOwn(x, key), getOwn(y, key)))
 }
 
 function isEmpty(value: unknown): boolean {

@@ -1,10 +1,12 @@
 /** Changes that webhooks and policies make to an object, and who is to see the object again for them. */
+
 import { decodeObject } from '../../api/codec/body.js'
 import { toWire } from '../../api/codec/encode.js'
 import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError, internalError } from '../../api/meta/status.js'
 import type { ObjectSchema } from '../../api/schema/types.js'
+import { putAll } from '../../base/records.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
 import type { ExpressionPorts, View } from './expressions.js'
@@ -92,5 +94,5 @@ function reasonIn({ message, cause }: ApiError): string {
 /** The object belongs to the request: what holds it keeps it. */
 function replace(object: KubeObject, by: KubeObject): void {
   for (const name of Object.keys(object)) delete object[name]
-  Object.assign(object, by)
+  putAll(object, by)
 }

@@ -1,8 +1,10 @@
 /** LimitRanger: a namespace's default requests and limits, and its bounds for containers, pods and claims (plugin/pkg/admission/limitranger). */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { type Amounts, amountsOf, podAmounts } from '../../api/quota/pod-amounts.js'
 import type { Container, LimitRange, LimitRangeItem, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
+import { getOwn } from '../../base/records.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
 import type { AdmissionPlugin, AdmissionWorld } from './plugin.js'
@@ -57,10 +59,10 @@ function setContainerDefaults(
 ): string[] {
   const fill = (list: 'requests' | 'limits', defaults: Readonly<Record<string, string>>): string[] => {
     const missing = Object.keys(defaults)
-      .filter((name) => container.resources?.[list]?.[name] === undefined)
+      .filter((name) => getOwn(container.resources?.[list], name) === undefined)
       .sort()
     if (missing.length === 0) return []
-    const filled = Object.fromEntries(missing.map((name) => [name, defaults[name] as string]))
+    const filled = Object.fromEntries(missing.map((name) => [name, getOwn(defaults, name) as string]))
     container.resources = { ...container.resources, [list]: { ...container.resources?.[list], ...filled } }
     return [`${missing.join(', ')} ${list.slice(0, -1)} for ${what} ${container.name}`]
   }

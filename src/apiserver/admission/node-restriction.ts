@@ -2,12 +2,14 @@
  * NodeRestriction: a kubelet writes its own node, its own Pods' status, its own lease and certificates, and no more
  * (plugin/pkg/admission/noderestriction). What it may read is authz/node-authorizer.ts's.
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { notFound } from '../../api/meta/status.js'
 import type { TokenRequest } from '../../api/types/authentication-v1.js'
 import type { Node, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { same } from '../../api/validation/checks.js'
 import { unifiedDiff } from '../../api/validation/unified-diff.js'
+import { getOwn } from '../../base/records.js'
 import { nodeOf } from '../authz/node-authorizer.js'
 import { referencesOf } from '../authz/pod-references.js'
 import type { Attributes } from './attributes.js'
@@ -151,7 +153,7 @@ function judgeNode({ operation, name, object, old }: Attributes, node: string): 
 }
 
 function changedLabels(now: Readonly<Record<string, string>> = {}, before: Readonly<Record<string, string>> = {}): string[] {
-  return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((name) => now[name] !== before[name])
+  return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((name) => getOwn(now, name) !== getOwn(before, name))
 }
 
 const kubeletLabels: ReadonlySet<string> = new Set([

@@ -19,12 +19,15 @@ export const resourceQuota: AdmissionPlugin = {
   validate(attributes, world) {
     const { operation, kind, subresource, namespace, object, old } = attributes
     if (!kind.namespaced || !object || (operation !== 'CREATE' && operation !== 'UPDATE')) return
-    if (subresource !== '' && subresource !== 'resize') return
+    const isClaimStatus = subresource === 'status' && kind.group === '' && kind.plural === 'persistentvolumeclaims'
+    if (subresource !== '' && subresource !== 'resize' && !isClaimStatus) return
     if (kind.group === '' && kind.plural === 'resourcequotas' && operation === 'UPDATE') return
     const found = world.lookup.list(quotas, namespace) as readonly (KubeObject & Quota)[]
     if (found.length === 0) return
-    const delta = deltaOf(quotaUsage(kind, object), old ? quotaUsage(kind, old) : new Map())
-    for (const quota of found) charge(attributes, world, quota, delta)
+    const usage = quotaUsage(kind, object)
+    const before = old && quotaUsage(kind, old)
+    // An object that an update moves into a quota's scope is new to that quota.
+    for (const quota of found) charge(attributes, world, quota, deltaOf(usage, before && isInScopes(quota, kind, old) ? before : new Map()))
   },
 }
 

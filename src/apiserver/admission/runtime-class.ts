@@ -1,7 +1,9 @@
 /** RuntimeClass: a pod's class must be there; its overhead and scheduling become the pod's (plugin/pkg/admission/runtimeclass). */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Pod, PodSpec } from '../../api/types/core-v1.js'
 import type { RuntimeClass } from '../../api/types/node-v1.js'
+import { getOwn } from '../../base/records.js'
 import { sameData } from '../resource/equal.js'
 import type { Attributes } from './attributes.js'
 import { forbiddenBy, isAbout } from './forbidden-by.js'
@@ -51,7 +53,7 @@ function schedule(
   { nodeSelector = {}, tolerations = [] }: NonNullable<RuntimeClass['scheduling']>,
 ): void {
   for (const [name, value] of Object.entries(nodeSelector)) {
-    const own = spec.nodeSelector?.[name]
+    const own = getOwn(spec.nodeSelector, name)
     if (own !== undefined && own !== value)
       throw forbiddenBy(
         attributes,

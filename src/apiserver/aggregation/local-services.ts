@@ -2,8 +2,10 @@
  * The APIServices of what this server serves itself: one for each group-version, there from the start or as long as a
  * CustomResourceDefinition has it (kubernetes pkg/controlplane/apiserver/aggregator.go, crdregistration).
  */
+
 import { apiVersionOf } from '../../api/meta/object.js'
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.js'
+import { getOwn } from '../../base/records.js'
 import type { BootstrapObject } from '../resource/options.js'
 
 /** Says that the object is the server's: made on its start only, or kept as it should be ('true'). */
@@ -63,7 +65,7 @@ const versionPriorityUsual = 15
 
 /** Where a group that the server has itself stands among the others. */
 export function groupPriorityOf(group: string): number {
-  return groupPriorities[group] ?? customGroupPriority
+  return getOwn(groupPriorities, group) ?? customGroupPriority
 }
 
 interface GroupVersion {
@@ -76,7 +78,7 @@ export function builtinServices(groupVersions: readonly GroupVersion[], now: str
   return groupVersions
     .filter(({ group }) => group !== ownGroup)
     .map((one) =>
-      apiService(one, { managed: 'onstart', versionPriority: versionPriorities[apiVersionOf(one)] ?? versionPriorityUsual, now }),
+      apiService(one, { managed: 'onstart', versionPriority: getOwn(versionPriorities, apiVersionOf(one)) ?? versionPriorityUsual, now }),
     )
 }
 

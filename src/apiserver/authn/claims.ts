@@ -2,9 +2,11 @@
  * Claims of a good signature become a user, by a configuration's mappings and rules, in upstream's order and words
  * (plugin/pkg/authenticator/token/oidc). Expressions are compiled once.
  */
+
 import { type AuthenticationExpression, authenticationExpression, evaluate, textsOf } from '../../api/cel/authentication.js'
 import { Fault } from '../../api/cel/values.js'
 import { assert } from '../../base/assert.js'
+import { getOwn, put } from '../../base/records.js'
 import type { User } from '../pipeline/request.js'
 import type { Claims } from '../ports/crypto.js'
 import type { ClaimValidationRule, JwtAuthenticator, PrefixedClaimOrExpression } from './protocol.js'
@@ -98,7 +100,7 @@ function textMapping(what: 'username' | 'uid', { claim, expression, prefix = '' 
 }
 
 function textClaim(claims: Claims, name: string, as: string): string {
-  const value = claims[name]
+  const value = getOwn(claims, name)
   if (value === undefined) throw new Unfit(`parse ${as} "${name}": claim not present`)
   if (typeof value !== 'string') throw new Unfit(`parse ${as} "${name}": it is no text`)
   return value
@@ -111,7 +113,7 @@ function groupsMapping({ claim, expression, prefix = '' }: PrefixedClaimOrExpres
   }
   if (!claim) return () => []
   return (claims) => {
-    const value = claims[claim] ?? []
+    const value = getOwn(claims, claim) ?? []
     const groups = typeof value === 'string' ? [value] : value
     if (!Array.isArray(groups) || !groups.every((one) => typeof one === 'string'))
       throw new Unfit(`parse groups claim "${claim}": it is neither a text nor a list of texts`)
@@ -127,7 +129,7 @@ function extraOf(
   if (typeof claims.jti === 'string' && claims.jti !== '') extra[credentialIdKey] = [`JTI=${claims.jti}`]
   for (const { key, expression } of mappings) {
     const values = texts(expression, claims, `error evaluating extra claim expression: ${expression.text}`)
-    if (values.length > 0) extra[key] = values
+    if (values.length > 0) put(extra, key, values)
   }
   return extra
 }
@@ -141,9 +143,9 @@ function texts(expression: AuthenticationExpression, claims: Claims, failing: st
 }
 
 function checkRequired(claims: Claims, { claim = '', requiredValue = '' }: ClaimValidationRule): void {
-  if (claims[claim] === undefined) throw new Unfit(`required claim ${claim} not present in ID token`)
-  if (claims[claim] !== requiredValue)
-    throw new Unfit(`required claim ${claim} value does not match. Got = ${String(claims[claim])}, want = ${requiredValue}`)
+  if (getOwn(claims, claim) === undefined) throw new Unfit(`required claim ${claim} not present in ID token`)
+  if (getOwn(claims, claim) !== requiredValue)
+    throw new Unfit(`required claim ${claim} value does not match. Got = ${String(getOwn(claims, claim))}, want = ${requiredValue}`)
 }
 
 function condition(

@@ -3,6 +3,7 @@
  * vouched for by the CA of front proxies and bears an allowed name (authentication/request/headerrequest).
  */
 
+import { getOwn, put } from '../../base/records.js'
 import type { User } from '../pipeline/request.js'
 import type { ClientCertificate } from '../ports/listener.js'
 import type { FrontProxySettings } from './protocol.js'
@@ -39,7 +40,7 @@ function extraOf(
       if (!header.startsWith(prefix)) continue
       const key = unescaped(header.slice(prefix.length))
       extra ??= {}
-      extra[key] = [...(extra[key] ?? []), ...values(header)]
+      put(extra, key, [...(getOwn(extra, key) ?? []), ...values(header)])
     }
   return extra
 }

@@ -1,5 +1,7 @@
 /** Impersonation: acting as somebody else, as headers ask for it (apiserver/pkg/endpoints/filters/impersonation). */
+
 import { ApiError, badRequest } from '../../api/meta/status.js'
+import { getOwn, put } from '../../base/records.js'
 import type { Attributes, Authorizer } from '../authz/authorizer.js'
 import type { User } from '../pipeline/request.js'
 import type { Incoming } from '../ports/listener.js'
@@ -57,7 +59,7 @@ function goStrings(values: readonly string[]): string {
 function goExtra(extra: User['extra']): string {
   if (!extra) return 'map[string][]string(nil)'
   const entries = Object.keys(extra).sort()
-  return `map[string][]string{${entries.map((key) => `${JSON.stringify(key)}:${goStrings(extra[key] ?? [])}`).join(', ')}}`
+  return `map[string][]string{${entries.map((key) => `${JSON.stringify(key)}:${goStrings(getOwn(extra, key) ?? [])}`).join(', ')}}`
 }
 
 function extraOf(incoming: Pick<Incoming, 'headers' | 'values'>): Record<string, readonly string[]> | undefined {
@@ -65,7 +67,7 @@ function extraOf(incoming: Pick<Incoming, 'headers' | 'values'>): Record<string,
   for (const header in incoming.headers) {
     if (!header.startsWith(extraPrefix)) continue
     extra ??= {}
-    extra[decodeKey(header.slice(extraPrefix.length))] = incoming.values(header)
+    put(extra, decodeKey(header.slice(extraPrefix.length)), incoming.values(header))
   }
   return extra
 }

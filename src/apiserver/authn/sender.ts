@@ -3,6 +3,7 @@
  * controller manager uses for them, because the bootstrap roles are bound to those; some have other names than the
  * controller itself.
  */
+import { getOwn } from '../../base/records.js'
 import type { Address } from '../../kernel/address.js'
 import { controllersGroup } from '../authz/cast-policy.js'
 import type { User } from '../pipeline/request.js'
@@ -48,6 +49,6 @@ const controllerManager: User = { name: 'system:kube-controller-manager', groups
 export function userOfSender({ role, name }: Address): User {
   if (role === 'controller' && name === 'serviceaccount-token-controller') return controllerManager
   if (role !== 'controller') return userOfActor(role, name)
-  const { name: account, groups } = userOfActor(role, accounts[name] ?? name)
+  const { name: account, groups } = userOfActor(role, getOwn(accounts, name) ?? name)
   return { name: account, groups: [...groups, controllersGroup] }
 }

@@ -1,10 +1,12 @@
 /** The selectors of a SubjectAccessReview: may this user list what has this field (KEP-4601; pkg/apis/authorization/validation). */
+
 import { type FieldTerm, formatFieldSelector, parseFieldSelector } from '../../api/meta/fields.js'
 import { formatLabelQuery, type LabelOperator, type LabelRequirement, parseLabelSelector } from '../../api/meta/labels.js'
 import type { FieldSelectorAttributes, LabelSelectorAttributes } from '../../api/types/authorization-v1.js'
 import { each } from '../../api/validation/checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, required } from '../../api/validation/field-path.js'
 import { isLabelValue, isQualifiedName } from '../../api/validation/names.js'
+import { getOwn } from '../../base/records.js'
 
 type Attributes = FieldSelectorAttributes | LabelSelectorAttributes
 
@@ -103,7 +105,7 @@ export function labelSelectorText(selector: LabelSelectorAttributes | undefined)
 
 function labelTerms(selector: LabelSelectorAttributes | undefined): LabelRequirement[] {
   return (selector?.requirements ?? []).flatMap(({ key, operator, values = [] }) => {
-    const known = operators[operator]
+    const known = getOwn(operators, operator)
     return known ? [{ key, operator: known, values }] : []
   })
 }

@@ -3,9 +3,11 @@
  * renews a Lease in kube-system that says where it is reached; one that is renewed no longer is deleted by whoever sees it.
  * What the endpoints say follows from the Leases alone, so that all servers write the same.
  */
+
 import { formatMicroTime, parseTime } from '../../api/meta/time.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
+import { ignoreNoSpace } from '../resource/no-space.js'
 import { changeObject, removeObject } from '../resource/own-writes.js'
 import type { World } from '../resource/world.js'
 import { bringUpToDate, createAbsent, planned } from './bootstrap.js'
@@ -66,7 +68,7 @@ export async function attendServiceEndpoints(world: World, own: ServerAddress): 
     return left
   }
 
-  const next = await reconcile()
+  const next = (await reconcile().catch(ignoreNoSpace)) ?? renewMs
   const due = attend(context, 'service-endpoints', reconcile)
   clock.after(next, () => due.add('kubernetes'))
   // Who comes or goes is told of at once.

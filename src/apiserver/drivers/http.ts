@@ -61,8 +61,9 @@ export const httpListener: Listener = {
     const [http1] = server.listeners('secureConnection')
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
-      if (socket.alpnProtocol === 'h2') http2.accept(socket)
-      else http1?.call(server, socket)
+      if (socket.alpnProtocol === 'h2') return http2.accept(socket)
+      http1?.call(server, socket)
+      parseFromStream(socket)
     })
     const upgrader = createUpgrader(options.serve, closing.signal, (request) => incomingOf(request, undefined, certificates))
     server.on('request', (request, response) => {
@@ -74,6 +75,17 @@ export const httpListener: Listener = {
     const port = await bind(server, options)
     return { host: options.host, port, close: closer(server, http2, closing) }
   },
+}
+
+/**
+ * Makes node:http read the socket as a stream, which it does once anyone listens for 'data'.
+ *
+ * Node pauses its parser when a request arrives before the previous response has drained. Read natively, TLS still feeds the parser the
+ * records it has buffered, so a large request after a large response fails with HPE_PAUSED and the client sees EOF.
+ */
+function parseFromStream(socket: Socket): void {
+  const ignore = (): void => {}
+  socket.on('data', ignore).off('data', ignore)
 }
 
 /** Timers run before I/O, so after a busy turn Node would close a connection whose next request has already arrived. */

@@ -1,8 +1,10 @@
 /** The body of a request, decoded as its Content-Type says. */
+
 import { type BodyFormat, type BodyTarget, decodeBody, type FieldValidation } from '../../api/codec/body.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { ApiError } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
+import { getOwn } from '../../base/records.js'
 import type { ApiCall } from '../pipeline/request.js'
 
 const formats: Readonly<Record<string, BodyFormat>> = {
@@ -20,7 +22,7 @@ export function mediaTypeOf(headers: Readonly<Record<string, string>>): string {
 
 /** Throws 415 for a type that is not spoken (protobuf of custom resources is not), 400 for a body that is not of the kind. Warnings go to the call. */
 export function readBody(call: ApiCall, target: BodyTarget, registry: Registry, validation: FieldValidation): KubeObject {
-  const format = formats[mediaTypeOf(call.headers)]
+  const format = getOwn(formats, mediaTypeOf(call.headers))
   if (format === undefined) throw unsupportedMediaType(mediaTypes)
   const custom = registry.findKind(target.gvk) !== undefined && !registry.schemas.findKind(target.gvk)
   if (format === 'protobuf' && custom) throw unsupportedMediaType(mediaTypes.slice(0, 2))

@@ -14,6 +14,7 @@ import type { StoreClient } from '../../store/client.js'
 import type { Compare, KeyValue, Operation, TxnResult } from '../../store/protocol.js'
 import type { ResourceCache } from '../watch-cache/resource-cache.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
+import { noSpace } from './no-space.js'
 import { type Caller, freshnessTimeoutMs } from './read.js'
 
 /** What else must hold and be done for a write. */
@@ -127,6 +128,6 @@ function unknownOutcome(): ApiError {
 
 function failure({ resource, action }: Write, error: CodedError): ApiError {
   if (error.code === 'InvalidRequest') return new ApiError(500, '', `etcdserver: ${error.message}`)
-  if (error.code === 'NoSpace') return new ApiError(500, '', 'etcdserver: mvcc: database space exceeded')
+  if (error.code === 'NoSpace') return noSpace()
   return serverTimeout(resource, action, 1)
 }

@@ -1,5 +1,7 @@
 /** Whether two objects say the same: the question that decides whether a write changes anything. */
+
 import type { KubeObject, ManagedFieldsEntry, ObjectMeta } from '../../api/meta/object.js'
+import { getOwn } from '../../base/records.js'
 
 /** Plain data, order of keys aside; a member that is undefined counts as absent. */
 export function sameData(a: unknown, b: unknown): boolean {
@@ -11,8 +13,8 @@ export function sameData(a: unknown, b: unknown): boolean {
 }
 
 function sameFields(a: Record<string, unknown>, b: Record<string, unknown>): boolean {
-  for (const key of Object.keys(a)) if (!sameData(a[key], b[key])) return false
-  for (const key of Object.keys(b)) if (b[key] !== undefined && a[key] === undefined) return false
+  for (const key of Object.keys(a)) if (!sameData(getOwn(a, key), getOwn(b, key))) return false
+  for (const key of Object.keys(b)) if (getOwn(b, key) !== undefined && getOwn(a, key) === undefined) return false
   return true
 }
 

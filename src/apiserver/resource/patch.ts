@@ -2,6 +2,7 @@
  * PATCH in its four forms. A patch is applied to the object as it is in the version of the request, the outcome decoded
  * as a body would be, and then it goes the way of every update; when somebody else was quicker it is applied again.
  */
+
 import { decodeObject, UnfitBody } from '../../api/codec/body.js'
 import { exact } from '../../api/codec/exact-json.js'
 import { JsonSyntaxError, type JsonText, parseJson } from '../../api/codec/json-text.js'
@@ -12,6 +13,7 @@ import { applyJsonPatch } from '../../api/patch/json-patch.js'
 import { applyMergePatch } from '../../api/patch/merge-patch.js'
 import { printKind, printObject } from '../../api/patch/server-side-apply.js'
 import { applyStrategicMerge } from '../../api/patch/strategic-merge.js'
+import { getOwn } from '../../base/records.js'
 import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { mediaTypeOf, unsupportedMediaType } from './body.js'
 import { type PatchForm, type ReadPatch, readPatched } from './patched-object.js'
@@ -34,7 +36,7 @@ const patchTypes: Readonly<Record<string, PatchType>> = {
 
 /** The form of a patch. Throws 415. `custom`: of a custom resource, which has no strategic merge. */
 export function patchTypeOf(call: ApiCall, custom: boolean): PatchType {
-  const type = patchTypes[mediaTypeOf(call.headers)]
+  const type = getOwn(patchTypes, mediaTypeOf(call.headers))
   if (custom && (type === undefined || type === 'strategic'))
     throw unsupportedMediaType(Object.keys(patchTypes).filter((name) => patchTypes[name] !== 'strategic'))
   // The router of kube-apiserver's built-in kinds knows the types of its routes, and names none.
@@ -78,8 +80,11 @@ function parsePatch(body: Uint8Array, type: PatchForm): JsonText {
 
 /** An apply patch's configuration as a value. Throws 400. */
 export function parseConfiguration(call: ApiCall, validation: FieldValidation): unknown {
+  const text = new TextDecoder().decode(call.body)
+  const json = plainJson(text)
+  if (json) return json
   try {
-    const { value, strict } = parseYaml(new TextDecoder().decode(call.body))
+    const { value, strict } = parseYaml(text)
     const [repeated] = strict
     if (repeated === undefined || validation === 'Ignore') return value ?? {}
     if (validation === 'Strict') throw badRequest(`error strict decoding YAML: error converting YAML to JSON: ${repeated}`)
@@ -87,6 +92,17 @@ export function parseConfiguration(call: ApiCall, validation: FieldValidation): 
     return value ?? {}
   } catch (error) {
     throw error instanceof YamlError ? badRequest(`error decoding YAML: error converting YAML to JSON: ${error.message}`) : error
+  }
+}
+
+/** Most clients apply JSON, which parses many times faster as JSON than as YAML. Anything irregular is left to YAML and its messages. */
+function plainJson(text: string): unknown {
+  if (!text.startsWith('{"')) return undefined
+  try {
+    const { value, repeated } = parseJson(text)
+    return repeated.size === 0 ? exact(value) : undefined
+  } catch {
+    return undefined
   }
 }
 

@@ -2,6 +2,7 @@
  * What a patch makes of an object, read as the kind's. What a patch breaks is told as a 422 about `patch`, with the outcome
  * in it; what is repeated in the patch itself counts among strict errors (apiserver's pkg/endpoints/handlers/patch.go).
  */
+
 import { type BodyTarget, decodeLoosely, UnfitBody } from '../../api/codec/body.js'
 import { toWire } from '../../api/codec/encode.js'
 import { exactJson } from '../../api/codec/exact-json.js'
@@ -13,6 +14,7 @@ import { formatValue } from '../../api/patch/go-format.js'
 import { equalJson } from '../../api/patch/json-patch.js'
 import type { Registry } from '../../api/registry.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
+import { getOwn } from '../../base/records.js'
 import type { FieldValidation } from './write-options.js'
 
 export type PatchForm = 'json' | 'merge' | 'strategic'
@@ -58,7 +60,9 @@ function outcomeOf(patched: unknown, old: KubeObject, { type, text, target }: Re
   if (typeof patched !== 'object' || patched === null || Array.isArray(patched)) return exactJson(patched)
   if (target.schema.custom) return exactJson(ordered(patched))
   const wire = toWire(old, target.schema)
-  const members = Object.entries(patched).map(([name, value]) => [name, equalJson(value, old[name]) ? wire[name] : ordered(value)] as const)
+  const members = Object.entries(patched).map(
+    ([name, value]) => [name, equalJson(value, getOwn(old, name)) ? getOwn(wire, name) : ordered(value)] as const,
+  )
   return exactJson(Object.fromEntries(members.sort(([a], [b]) => (a < b ? -1 : 1))))
 }
 

@@ -22,7 +22,7 @@ import { createPacer } from '../watch-cache/pacer.js'
 import { StoredItem } from '../watch-cache/stored-item.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
 import { decodeContinue, encodeContinue } from './continue-token.js'
-import { keyOf, prefixOf, splitKey } from './keys.js'
+import { keyOf, prefixOf, registryPrefix, splitKey } from './keys.js'
 import { type ListOptions, parseListOptions, parseResourceVersion } from './list-options.js'
 import { present } from './present.js'
 import { type Selection, selectionOf } from './selection.js'
@@ -155,7 +155,8 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
     }
     if (revision === 0) return cachePage(request, from, watchCache.revision, limit)
     await until(revision, caller)
-    if (revision >= Math.max(resourceCache.start, watchCache.compacted)) return cachePage(request, from, revision, limit)
+    const isReadable = revision === watchCache.revision || !(await isCompacted(store, revision))
+    if (isReadable && revision >= Math.max(resourceCache.start, watchCache.compacted)) return cachePage(request, from, revision, limit)
     return storePage(request, from, revision, limit)
   }
 
@@ -228,6 +229,14 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
   }
 
   return { fresh, get, list, select }
+}
+
+/** Another server, or etcdctl, may have compacted the store. */
+function isCompacted(store: StoreClient, revision: number): Promise<boolean> {
+  return store.range({ key: registryPrefix, revision, countOnly: true }).then(
+    () => false,
+    (error: unknown) => codeOf(error) === 'Compacted',
+  )
 }
 
 /** A page may be shorter than its limit, but a list without a limit is never paged. */

@@ -48,6 +48,7 @@ import { compactRegularly } from './compaction.js'
 import { expireEvents } from './expiry.js'
 import { createHandler } from './handler.js'
 import { keyOf, type StorageOf } from './keys.js'
+import { ignoreNoSpace } from './no-space.js'
 import type { AccessQuestion, ResourceSettings, TokenClaims } from './options.js'
 import { changeObject, type Place } from './own-writes.js'
 import { createReader } from './read.js'
@@ -187,7 +188,7 @@ export function createResources(options: ResourcesOptions): Resources {
       context.spawn('watch-cache', () => watchCache.run())
       await watchCache.filled
       const system = systemOf(world, settings, serviceCidrs)
-      await bootstrap(world, system)
+      await bootstrap(world, system).catch(ignoreNoSpace)
       if (serviceCidrs.length > 0) await attendServiceEndpoints(world, advertisedBy(settings))
       serveDefinitions(world)
       extensions.follow(lookup)

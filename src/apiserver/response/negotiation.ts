@@ -3,7 +3,9 @@
  * served wins (apiserver/pkg/endpoints/handlers/negotiation). Custom resources have no protobuf but that of their
  * metadata, and a Table has none at all. Next: encoding.ts, which makes the bytes.
  */
+
 import { ApiError } from '../../api/meta/status.js'
+import { getOwn } from '../../base/records.js'
 
 export type Format = 'json' | 'yaml' | 'protobuf'
 
@@ -48,7 +50,7 @@ const formats: Readonly<Record<string, Format>> = {
   'application/*': 'json',
 }
 /** The form that a media type stands for; undefined for what is not spoken. */
-export const formatOf = (type: string): Format | undefined => formats[type]
+export const formatOf = (type: string): Format | undefined => getOwn(formats, type)
 
 const accepted = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 const acceptedStreams = ['application/json;stream=watch', 'application/vnd.kubernetes.protobuf;stream=watch']
@@ -62,7 +64,7 @@ export function negotiate(headers: Readonly<Record<string, string>>, pretty: str
   const types = of.collection ? [...accepted, ...acceptedStreams] : accepted
   if (of.routed ?? of.builtIn) checkProduced(clauses, accepted, types)
   for (const { type, params } of clauses) {
-    const format = formats[type]
+    const format = getOwn(formats, type)
     if (!format || !streams(format, params.get('stream'))) continue
     const transform = transformOf(params)
     if (transform === 'unknown') continue
@@ -80,11 +82,14 @@ export function negotiateError(headers: Readonly<Record<string, string>>, pretty
   const accept = headers.accept ?? ''
   const plain = common.has(accept) ? { type: '*/*', params: new Map<string, string>() } : parseAccept(accept).find(isPlain)
   if (!plain) return prettyJson
-  return { format: formats[plain.type] ?? 'json', pretty: isPretty(pretty, headers['user-agent']) || plain.params.get('pretty') === '1' }
+  return {
+    format: getOwn(formats, plain.type) ?? 'json',
+    pretty: isPretty(pretty, headers['user-agent']) || plain.params.get('pretty') === '1',
+  }
 }
 
 function isPlain({ type, params }: Clause): boolean {
-  const format = formats[type]
+  const format = getOwn(formats, type)
   return format !== undefined && streams(format, params.get('stream')) && transformOf(params) === 'none'
 }
 

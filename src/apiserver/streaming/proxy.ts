@@ -9,6 +9,7 @@ import { ApiError, badRequest, notFound, serviceUnavailable } from '../../api/me
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { getOwn, put } from '../../base/records.js'
 import type { Context } from '../../kernel/context.js'
 import { type KubeletProtocol, kubeletName } from '../../node/kubelet/protocol.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
@@ -133,8 +134,8 @@ async function plainReply({ status, headers, body }: Http1Answer, base: string):
   for (const [name, value] of headers) {
     const key = name.toLowerCase()
     if (ownHeaders.has(key) && key !== 'content-length') continue
-    const known = kept[key]
-    kept[key] = known === undefined ? value : [known, value].flat()
+    const known = getOwn(kept, key)
+    put(kept, key, known === undefined ? value : [known, value].flat())
   }
   const location = headerOf(headers, 'location')
   if (location?.startsWith('/') && !location.startsWith('//')) kept.location = `${base}${location}`

@@ -2,6 +2,7 @@
  * scale: one view of many kinds (autoscaling/v1 Scale), read from and written to spec.replicas. Who manages replicas is
  * the same in both. registry/apps/deployment/storage/storage.go ScaleREST is the model.
  */
+
 import { decodeObject } from '../../api/codec/body.js'
 import type { Kind } from '../../api/kind.js'
 import { formatLabelQuery, labelSelectorQuery, labelsQuery } from '../../api/meta/labels.js'
@@ -12,6 +13,7 @@ import { createdAgo, printedAs } from '../../api/printers/cells.js'
 import type { CustomResourceSubresourceScale } from '../../api/types/apiextensions-v1.js'
 import { valueAt } from '../../api/validation/apiextensions/custom-resource.js'
 import { field, invalid, invalidObject } from '../../api/validation/field-path.js'
+import { put } from '../../base/records.js'
 import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import { parseConfiguration, patcherOf, patchTypeOf } from '../resource/patch.js'
@@ -207,7 +209,7 @@ const specPathOf = (kind: Kind): string => customScaleOf(kind)?.specReplicasPath
 const stepsOf = (path: string): string[] => path.replace(/^\./, '').split('.')
 
 function setAt(object: Record<string, unknown>, [name = '', ...rest]: readonly string[], value: unknown): void {
-  if (rest.length === 0) object[name] = value
+  if (rest.length === 0) put(object, name, value)
   else setAt((object[name] ??= {}) as Record<string, unknown>, rest, value)
 }
 

@@ -2,12 +2,14 @@
  * serviceaccounts/token: a TokenRequest is answered with a token that the front half signs, bound to the account and to
  * the pod, secret or node it names (registry/core/serviceaccount/storage/token.go).
  */
+
 import type { KubeObject } from '../../api/meta/object.js'
 import { badRequest, conflict, notFound } from '../../api/meta/status.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { TokenRequest } from '../../api/types/authentication-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { type FieldError, field, invalid, invalidObject } from '../../api/validation/field-path.js'
+import { getOwn } from '../../base/records.js'
 import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { readBody } from '../resource/body.js'
 import type { TokenClaims } from '../resource/options.js'
@@ -78,7 +80,7 @@ function claimsOf(world: World, { namespace }: ResourceTarget, account: KubeObje
   const reference = spec.boundObjectRef
   if (!reference) return claims
   const { kind = '', name: boundName = '' } = reference
-  const resource = { Pod: 'pods', Secret: 'secrets', Node: 'nodes' }[kind]
+  const resource = getOwn({ Pod: 'pods', Secret: 'secrets', Node: 'nodes' }, kind)
   if (!resource) throw badRequest(`cannot bind token for serviceaccount ${JSON.stringify(name)} to kind ${JSON.stringify(kind)}`)
   const bound = world.lookup.get({ group: '', resource }, kind === 'Node' ? '' : namespace, boundName)
   if (!bound) throw notFound({ group: '', resource }, boundName)

@@ -2,6 +2,7 @@
  * Subresources whose body is the whole object, of which they write one part: namespaces/finalize,
  * certificatesigningrequests/approval, pods/ephemeralcontainers, pods/resize. All else stays as it is.
  */
+
 import { keepMetadata } from '../../api/kinds/carry-over.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import { methodNotAllowed } from '../../api/meta/status.js'
@@ -12,6 +13,7 @@ import { each, kubeFinalizer } from '../../api/validation/checks.js'
 import { validateEphemeralContainersUpdate, validatePodResize } from '../../api/validation/core/pod-subresources.js'
 import { field, invalid } from '../../api/validation/field-path.js'
 import { isQualifiedName } from '../../api/validation/names.js'
+import { putAll } from '../../base/records.js'
 import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
 import { patch } from '../resource/patch.js'
 import type { UpdateRules } from '../resource/prepare.js'
@@ -45,7 +47,7 @@ function onlyPart(write: (object: KubeObject, sent: KubeObject) => void): Update
     const sent = { ...object }
     for (const name of Object.keys(object)) if (name !== 'metadata') delete object[name]
     const { metadata: _kept, ...rest } = structuredClone(old)
-    Object.assign(object, rest)
+    putAll(object, rest)
     write(object, sent)
   }
 }

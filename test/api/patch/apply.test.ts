@@ -1,4 +1,5 @@
 /** Field sets, managedFields and server-side apply. */
+
 import fc from 'fast-check'
 import t from 'tap'
 import type { KubeObject } from '../../../src/api/meta/object.js'
@@ -23,6 +24,7 @@ import { parentManagedFields, scaleManagedFields } from '../../../src/api/patch/
 import { type ApplyResult, serverSideApply } from '../../../src/api/patch/server-side-apply.js'
 import { trackUpdate } from '../../../src/api/patch/track-update.js'
 import { builtinRegistry } from '../../../src/api/registry.js'
+import { createResourceWorld, patchHeaders } from '../../support/resource-world.js'
 import { noReference, referenceLines } from '../reference.js'
 
 const found = builtinRegistry().findKind({ group: 'apps', version: 'v1', kind: 'Deployment' })
@@ -473,6 +475,8 @@ interface Row {
 }
 
 t.test('recorded applies come out as recorded', { skip: noReference }, async (t) => {
+  const server = await createResourceWorld()
+  t.teardown(server.stop)
   let live: KubeObject | undefined
   for (const row of referenceLines<Row>('golden-1.26', 'answers.ndjson').filter(({ id }) => id.startsWith('apply/'))) {
     const query = new URLSearchParams(row.path.split('?')[1])
@@ -486,8 +490,10 @@ t.test('recorded applies come out as recorded', { skip: noReference }, async (t)
       const { managedFields: _4, namespace: _5, generation: _6, ...mine } = run().metadata
       t.strictSame(mine, metadata, `${row.id}: metadata`)
       live = row.response as unknown as KubeObject
-    } else if (row.status === 400 || manager === '') t.pass(`${row.id}: refused before it is applied`)
-    else {
+    } else if (row.status === 400 || manager === '') {
+      const { code, body } = await server.ask('PATCH', row.path, row.body, patchHeaders('apply'))
+      t.strictSame([code, body.message], [row.status, row.response.message], row.id)
+    } else {
       const { status: _, ...status } = row.response
       const { status: __, ...mine } = refusal(run)
       t.strictSame(mine, status, row.id)

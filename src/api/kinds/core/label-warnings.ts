@@ -1,5 +1,6 @@
 /** Labels of nodes that have a new name: what a client is told who selects nodes by the old one (pkg/api/node/util.go). */
 
+import { getOwn } from '../../../base/records.js'
 import type { NodeSelectorTerm } from '../../types/core-v1.js'
 import type { LabelSelector } from '../../types/meta-v1.js'
 import type { FieldPath } from '../../validation/field-path.js'
@@ -14,7 +15,7 @@ const deprecatedLabels: Readonly<Record<string, string>> = {
 
 /** `at`: where the label is said to stand; `named` when the text has to say which one it is. */
 export function labelWarnings(label: string, at: FieldPath, named = false): string[] {
-  const text = deprecatedLabels[label]
+  const text = getOwn(deprecatedLabels, label)
   return text === undefined ? [] : [`${at}: ${named ? `${label} is ` : ''}${text}`]
 }
 

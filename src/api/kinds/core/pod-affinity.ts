@@ -2,6 +2,7 @@
  * matchLabelKeys and mismatchLabelKeys become selectors with the Pod's own labels when it is created, so that the
  * scheduler need not look at the Pod again (mutatePodAffinity, mutateTopologySpreadConstraints).
  */
+import { getOwn } from '../../../base/records.js'
 import type { LabelSelector } from '../../meta/object.js'
 import type { Pod, PodAffinityTerm } from '../../types/core-v1.js'
 
@@ -30,7 +31,7 @@ function demand(
 ): void {
   if (!selector) return
   for (const key of keys ?? []) {
-    const value = labels[key]
+    const value = getOwn(labels, key)
     if (value !== undefined) (selector.matchExpressions ??= []).push({ key, operator, values: [value] })
   }
 }

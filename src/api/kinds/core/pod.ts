@@ -50,6 +50,8 @@ function applyDefaults(object: KubeObject): void {
   const spec = specOf(object)
   dropInitAnnotations(object)
   defaultPodSpec(spec)
+  // Upstream does this when it converts a Pod, so templates keep their value.
+  if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1
   for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) requestLimits(container)
   defaultPodResources(spec)
   spec.enableServiceLinks ??= true

@@ -1,4 +1,5 @@
 /** Lists of resources by name (core/v1 ResourceList) as defaulting and quality of service see them. */
+import { getOwn, put } from '../../../base/records.js'
 import { Quantity } from '../../meta/quantity.js'
 import type { ResourceRequirements } from '../../types/core-v1.js'
 
@@ -8,7 +9,7 @@ export type ResourceList = Record<string, string>
 export function roundResources(list: ResourceList | undefined): void {
   for (const [name, text] of Object.entries(list ?? {})) {
     const quantity = Quantity.tryParse(text)
-    if (list && quantity && quantity.exponent < -3) list[name] = Quantity.ofMilli(quantity.milliValue(), quantity.format).toString()
+    if (list && quantity && quantity.exponent < -3) put(list, name, Quantity.ofMilli(quantity.milliValue(), quantity.format).toString())
   }
 }
 
@@ -26,13 +27,13 @@ export function fillResources(list: ResourceList | undefined, from: ResourceList
 
 /** Adds `more` to `total`, in place. */
 export function addResources(total: ResourceList, more: ResourceList | undefined): void {
-  for (const [name, text] of Object.entries(more ?? {})) total[name] = quantityOf(total[name]).add(quantityOf(text)).toString()
+  for (const [name, text] of Object.entries(more ?? {})) put(total, name, quantityOf(getOwn(total, name)).add(quantityOf(text)).toString())
 }
 
 /** Raises `total` to `other` where that is more, in place. */
 export function maxResources(total: ResourceList, other: ResourceList): void {
   for (const [name, text] of Object.entries(other))
-    if (total[name] === undefined || quantityOf(text).cmp(quantityOf(total[name])) > 0) total[name] = text
+    if (getOwn(total, name) === undefined || quantityOf(text).cmp(quantityOf(getOwn(total, name))) > 0) put(total, name, text)
 }
 
 /** The quantity; nothing for what is absent or none. */

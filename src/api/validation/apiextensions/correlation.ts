@@ -2,6 +2,7 @@
  * Which old value belongs to which new one in an update of a custom resource: what has not changed is not judged anew, so
  * that a stricter schema does not lock anybody out (apiserver's pkg/cel/common/equality.go, KEP-4008).
  */
+import { getOwn } from '../../../base/records.js'
 import { equalJson } from '../../patch/json-patch.js'
 import { additionalOf, itemsOf, type Schema } from './schema-parts.js'
 
@@ -30,7 +31,7 @@ export class Correlation {
     if (!value || !old || !Object.hasOwn(value, name) || !Object.hasOwn(old, name)) return undefined
     const { properties } = this.#schema
     const schema = properties && Object.hasOwn(properties, name) ? properties[name] : additionalOf(this.#schema)?.schema
-    return schema && new Correlation(value[name], old[name], schema)
+    return schema && new Correlation(getOwn(value, name), getOwn(old, name), schema)
   }
 
   /** The item at this place; only items of lists with keys are known again. */
@@ -40,7 +41,7 @@ export class Correlation {
       return undefined
     const keys = this.#schema['x-kubernetes-list-map-keys'] ?? []
     const item = fieldsOf(this.value[i])
-    const old: unknown = item && this.old.find((one) => keys.every((key) => fieldsOf(one)?.[key] === item[key]))
+    const old: unknown = item && this.old.find((one) => keys.every((key) => getOwn(fieldsOf(one), key) === getOwn(item, key)))
     return old === undefined ? undefined : new Correlation(item, old, items)
   }
 }

@@ -3,6 +3,7 @@
  * pkg/registry/customresource/{strategy,status_strategy,validator}.go). Rules in CEL come last, and only when nothing
  * worse was found: `rules` are given by whoever can judge them.
  */
+import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import { formatValue, goTypeOf } from '../../patch/go-format.js'
 import type { CustomResourceSubresourceScale } from '../../types/apiextensions-v1.js'
@@ -130,7 +131,7 @@ export function valueAt(object: unknown, path: string, type: 'int64' | 'string')
     if (value === null) return { value: undefined }
     if (typeof value !== 'object' || Array.isArray(value)) return unfit(value, i + 1, 'map[string]interface{}')
     if (!Object.hasOwn(value as object, name)) return { value: undefined }
-    value = (value as Record<string, unknown>)[name]
+    value = getOwn(value as Record<string, unknown>, name)
   }
   return goTypeOf(value) === type ? { value } : unfit(value, names.length, type)
 }

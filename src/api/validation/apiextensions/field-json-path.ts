@@ -1,4 +1,5 @@
 /** Paths to fields of custom resources, `.spec.replicas` or `.metadata.labels['a']` (pkg/apiserver/schema/cel's ValidFieldPath). */
+import { getOwn } from '../../../base/records.js'
 import { additionalOf, type Schema } from './schema-parts.js'
 
 /** The fields on the way and the schema at its end, or what is wrong with the path. */
@@ -33,7 +34,8 @@ export function findField(path: string, root: Schema, keys: boolean): FoundField
 }
 
 function step(schema: Schema, name: string): { readonly schema: Schema | undefined } | undefined {
-  if (schema.properties && Object.keys(schema.properties).length > 0) return schema.properties[name] && { schema: schema.properties[name] }
+  if (schema.properties && Object.keys(schema.properties).length > 0)
+    return getOwn(schema.properties, name) && { schema: getOwn(schema.properties, name) }
   const additional = additionalOf(schema)
   return additional && { schema: additional.schema }
 }

@@ -1,4 +1,5 @@
 /** The formats of strings that schemas may demand (kube-openapi's pkg/validation/strfmt); names are compared without dashes. */
+import { getOwn } from '../../../base/records.js'
 import { parseCidr, parseIp } from '../ip.js'
 import { isDns1123Label, isDns1123Subdomain } from '../names.js'
 
@@ -90,7 +91,7 @@ const numberFormats: Readonly<Record<string, readonly string[]>> = { integer: ['
 export function knownFormat(format: string | undefined, type: string | undefined): string {
   if (!format) return ''
   if (type === undefined || type === '' || type === 'string') return tests.has(format.replaceAll('-', '')) ? format : ''
-  return numberFormats[type]?.includes(format) ? format : ''
+  return getOwn(numberFormats, type)?.includes(format) ? format : ''
 }
 
 /** Whether the text is of the format; true for formats that are not known. */

@@ -2,6 +2,7 @@
  * What a schema of custom resources may say (ValidateCustomResourceDefinitionOpenAPISchema in apiextensions'
  * validation.go). Rules in CEL must be there; whether they compile is src/api/cel/definition-rules.ts's to say.
  */
+import { getOwn } from '../../../base/records.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, notSupported, required } from '../field-path.js'
 import { findField } from './field-json-path.js'
 import { additionalOf, dependencySchema, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
@@ -146,7 +147,7 @@ function mapKeys(schema: Schema, path: FieldPath): FieldError[] {
       invalid(itemsPath.child('type'), items.schema.type ?? '', "must be object if parent array's x-kubernetes-list-type is map"),
     ]
   for (const [i, key] of keys.entries()) {
-    const property = items.schema.properties?.[key]
+    const property = getOwn(items.schema.properties, key)
     const scalar = "must be a scalar type if parent array's x-kubernetes-list-type is map"
     if (!property) errors.push(invalid(keysPath, keys, 'entries must all be names of item properties'))
     else if (property.type === 'array' || property.type === 'object')
@@ -166,7 +167,7 @@ export function keyRules(schema: Schema, path: FieldPath): FieldError[] {
     errors.push(forbiddenField(path.child('items', 'nullable'), `cannot be nullable when x-kubernetes-list-type is ${listType}`))
   if (listType === 'set') return errors
   for (const key of schema['x-kubernetes-list-map-keys'] ?? []) {
-    const property = items.properties?.[key]
+    const property = getOwn(items.properties, key)
     const at = path.child('items', 'properties').key(key)
     const isKey = 'this property is in x-kubernetes-list-map-keys, so it'
     if (!property) continue

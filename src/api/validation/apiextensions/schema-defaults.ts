@@ -2,6 +2,7 @@
  * Defaults in schemas must be good values, without fields that the schema does not know
  * (apiextensions-apiserver's pkg/apiserver/schema/{defaulting,pruning}). Rules in CEL are not asked here.
  */
+import { getOwn } from '../../../base/records.js'
 import { type FieldError, type FieldPath, invalid } from '../field-path.js'
 import { additionalOf, itemsOf, propertiesOf, type Schema } from './schema-parts.js'
 import { schemaValue } from './schema-value.js'
@@ -40,7 +41,7 @@ export function hasUnknownFields(value: unknown, schema: Schema, isResource = fa
   if (typeof value !== 'object' || value === null) return false
   const additional = additionalOf(schema)
   return Object.entries(value).some(([name, field]) => {
-    const property = schema.properties?.[name]
+    const property = getOwn(schema.properties, name)
     if (isResource && resourceFields.includes(name)) return false
     if (property) return hasUnknownFields(field, property, property['x-kubernetes-embedded-resource'])
     if (schema['x-kubernetes-preserve-unknown-fields']) return false

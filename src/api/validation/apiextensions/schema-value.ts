@@ -4,6 +4,7 @@
  *
  * Names in messages are relative to the value judged: ` in body must be of type ...` for the value itself.
  */
+import { getOwn } from '../../../base/records.js'
 import { exactJson } from '../../codec/exact-json.js'
 import { regexOf } from '../../regex.js'
 import { same } from '../checks.js'
@@ -201,12 +202,12 @@ function map(values: Readonly<Record<string, unknown>>, schema: Schema, place: P
   const additional = additionalOf(schema)
   const results: Result[] = []
   for (const key of keys.filter((name) => !Object.hasOwn(properties, name)).sort()) {
-    if (additional?.schema) results.push(judgeChange(values[key], additional.schema, keyBelow(place, key, `${place.name}.${key}`)))
+    if (additional?.schema) results.push(judgeChange(getOwn(values, key), additional.schema, keyBelow(place, key, `${place.name}.${key}`)))
     else if (additional && !additional.allows) errors.push(says({ ...place, name: `${place.name}.${key}` }, '', 'is a forbidden property'))
   }
   for (const [name, property] of propertiesOf(schema))
     if (Object.hasOwn(values, name))
-      results.push(judgeChange(values[name], property, keyBelow(place, name, place.name === '' ? name : `${place.name}.${name}`)))
+      results.push(judgeChange(getOwn(values, name), property, keyBelow(place, name, place.name === '' ? name : `${place.name}.${name}`)))
   errors.push(...results.flatMap((result) => result.errors))
   for (const name of schema.required ?? [])
     if (!Object.hasOwn(values, name)) errors.push(required(pathOf({ ...place, name: `${place.name}.${name}` })))

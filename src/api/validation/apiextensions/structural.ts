@@ -3,6 +3,7 @@
  * (apiextensions-apiserver's pkg/apiserver/schema/{validation,complete}.go, KEP-1152).
  */
 
+import { getOwn } from '../../../base/records.js'
 import { regexOf } from '../../regex.js'
 import { same } from '../checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid, required } from '../field-path.js'
@@ -186,7 +187,7 @@ function nestedCompleteness(part: Schema, whole: Schema | undefined, wholePath: 
   if (items) errors.push(...nestedCompleteness(items, itemsOf(whole)?.schema, wholePath.child('items'), partPath.child('items')))
   for (const [name, property] of propertiesOf(part)) {
     const at = (path: FieldPath): FieldPath => path.child('properties').key(name)
-    errors.push(...nestedCompleteness(property, whole.properties?.[name], at(wholePath), at(partPath)))
+    errors.push(...nestedCompleteness(property, getOwn(whole.properties, name), at(wholePath), at(partPath)))
   }
   return errors
 }

@@ -1,4 +1,5 @@
 /** ConfigMap and Secret: keys, sizes, what a type of Secret must hold, and what is fixed once marked immutable. */
+import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import type { ConfigMap, Secret } from '../../types/core-v1.js'
 import { entriesOf, immutable, judged, kubeMeta, same, wholeMeta } from '../checks.js'
@@ -22,7 +23,7 @@ function configMap(object: KubeObject): FieldError[] {
     const at = field('data').key(key)
     return [
       ...judged(key, at, isConfigMapKey),
-      ...(binaryData?.[key] === undefined ? [] : [invalid(at, key, 'duplicate of key present in binaryData')]),
+      ...(getOwn(binaryData, key) === undefined ? [] : [invalid(at, key, 'duplicate of key present in binaryData')]),
     ]
   })
   errors.push(...keys(binaryData, field('binaryData')))

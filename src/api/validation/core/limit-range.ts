@@ -1,4 +1,5 @@
 /** LimitRange: bounds and defaults of what Pods, containers and claims ask for must fit together. */
+import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import { Quantity } from '../../meta/quantity.js'
 import type { LimitRange, LimitRangeItem } from '../../types/core-v1.js'
@@ -50,7 +51,7 @@ function resourceNames(limit: LimitRangeItem, path: FieldPath): FieldError[] {
 /** Every pair of bounds on one resource, in upstream's order. */
 function bounds(limit: LimitRangeItem, name: string, path: FieldPath): FieldError[] {
   const amountOf = (part: Part): Quantity | undefined => {
-    const text = partsOf(limit).includes(part) ? limit[part]?.[name] : undefined
+    const text = partsOf(limit).includes(part) ? getOwn(limit[part], name) : undefined
     return text === undefined ? undefined : quantityOf(text)
   }
   const [max, min, preset, request, ratio] = parts.map(amountOf)

@@ -1,4 +1,5 @@
 /** PersistentVolume: its source, its capacity, who may reach it, and what is decided once. */
+import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import type {
   CSIPersistentVolumeSource,
@@ -222,7 +223,7 @@ function withNewLabels(old: VolumeNodeAffinity, now: VolumeNodeAffinity | undefi
   for (const [i, term] of (copy.required?.nodeSelectorTerms ?? []).entries())
     for (const [j, item] of (term.matchExpressions ?? []).entries()) {
       const key = terms[i]?.matchExpressions?.[j]?.key
-      if (key !== undefined && newLabels[item.key] === key) item.key = key
+      if (key !== undefined && getOwn(newLabels, item.key) === key) item.key = key
     }
   return copy
 }

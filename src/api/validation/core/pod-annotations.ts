@@ -1,4 +1,5 @@
 /** Annotations of Pods and templates that Kubernetes reads: mirror Pods, deletion cost, tolerations and profiles of old. */
+import { getOwn } from '../../../base/records.js'
 import type { Pod, PodSpec, SeccompProfile, Toleration } from '../../types/core-v1.js'
 import { entriesOf } from '../checks.js'
 import { type FieldError, type FieldPath, forbiddenField, invalid } from '../field-path.js'
@@ -56,8 +57,8 @@ export function podAnnotationsUpdate(pod: Pod, old: Pod, path: FieldPath, rules:
     if (name.startsWith(containerAppArmor)) errors.push(forbiddenField(path.key(name), `may not ${verb} AppArmor annotations`))
     if (name === mirror) errors.push(forbiddenField(path.key(name), `may not ${verb} mirror pod annotation`))
   }
-  for (const [name, value] of entriesOf(was)) if (is[name] !== value) refuse(name, 'remove or update')
-  for (const [name] of entriesOf(is)) if (was[name] === undefined) refuse(name, 'add')
+  for (const [name, value] of entriesOf(was)) if (getOwn(is, name) !== value) refuse(name, 'remove or update')
+  for (const [name] of entriesOf(is)) if (getOwn(was, name) === undefined) refuse(name, 'add')
   return [...errors, ...podAnnotations(is, pod.spec ?? { containers: [] }, path, rules)]
 }
 

@@ -1,4 +1,5 @@
 /** ReplicationController and PodTemplate: templates of Pods, and how many there are to be. */
+import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import type { PodTemplate, PodTemplateSpec, ReplicationController, ReplicationControllerSpec } from '../../types/core-v1.js'
 import { entriesOf, kubeMeta, mapValue, nonNegative } from '../checks.js'
@@ -34,7 +35,7 @@ function template(
   if (!given) return [required(path)]
   const labels = given.metadata?.labels
   const { restartPolicy = '', activeDeadlineSeconds } = given.spec ?? {}
-  const errors = entriesOf(selector).every(([key, value]) => labels?.[key] === value)
+  const errors = entriesOf(selector).every(([key, value]) => getOwn(labels, key) === value)
     ? []
     : [invalid(path.child('metadata', 'labels'), mapValue(labels) ?? null, '`selector` does not match template `labels`')]
   errors.push(...podTemplate(given, path, old))

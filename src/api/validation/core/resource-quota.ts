@@ -1,4 +1,5 @@
 /** ResourceQuota: the resources it counts and the scopes that narrow it. */
+import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import type { ResourceQuota, ResourceQuotaSpec, ScopedResourceSelectorRequirement } from '../../types/core-v1.js'
 import { kubeMeta } from '../checks.js'
@@ -47,7 +48,7 @@ const scopeResources: Readonly<Record<string, readonly string[]>> = {
   VolumeAttributesClass: ['persistentvolumeclaims', 'requests.storage'],
 }
 const isUnfit = (scope: string, resource: string): boolean => {
-  const fit = scopeResources[scope]
+  const fit = getOwn(scopeResources, scope)
   return fit !== undefined && isStandardQuotaResource(resource) && !fit.includes(resource)
 }
 const resourcesOf = ({ hard }: ResourceQuotaSpec): string[] => Object.keys(hard ?? {}).sort()
@@ -56,7 +57,7 @@ function scopes(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
   const list = spec.scopes ?? []
   return [
     ...list.flatMap((scope) => [
-      ...(scopeResources[scope] ? [] : [invalid(path, list, 'unsupported scope')]),
+      ...(getOwn(scopeResources, scope) ? [] : [invalid(path, list, 'unsupported scope')]),
       ...resourcesOf(spec)
         .filter((resource) => isUnfit(scope, resource))
         .map(() => invalid(path, list, 'unsupported scope applied to resource')),
@@ -84,7 +85,7 @@ function selector(spec: ResourceQuotaSpec, path: FieldPath): FieldError[] {
   const errors = list.flatMap((item) => {
     const scope = item.scopeName ?? ''
     return [
-      ...(scopeResources[scope] ? [] : [invalid(path.child('scopeName'), scope, 'unsupported scope')]),
+      ...(getOwn(scopeResources, scope) ? [] : [invalid(path.child('scopeName'), scope, 'unsupported scope')]),
       ...resourcesOf(spec)
         .filter((resource) => isUnfit(scope, resource))
         .map(() => invalid(path, shown, 'unsupported scope applied to resource')),

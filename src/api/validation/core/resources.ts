@@ -2,6 +2,7 @@
  * Names and amounts of resources: what containers, Pods, quotas, limit ranges and nodes may ask for
  * (pkg/apis/core/helper and validateResourceRequirements).
  */
+import { getOwn } from '../../../base/records.js'
 import { Quantity } from '../../meta/quantity.js'
 import type { ResourceClaim, ResourceRequirements } from '../../types/core-v1.js'
 import { type Check, dnsLabel, each, entriesOf, judged, negativeError, quantityOf } from '../checks.js'
@@ -135,7 +136,7 @@ function requirements(
     errors.push(
       ...name(resource, at),
       ...resourceAmount(resource, value, at),
-      ...requestWithinLimit(resource, value, limits[resource], path),
+      ...requestWithinLimit(resource, value, getOwn(limits, resource), path),
     )
     if (!partialHugePages) errors.push(...hugePages(resource, value, at))
   }

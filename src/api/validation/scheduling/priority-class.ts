@@ -1,4 +1,5 @@
 /** PriorityClass: the highest values and names are the system's; what was promised stays. */
+import { getOwn } from '../../../base/records.js'
 import type { KubeObject } from '../../meta/object.js'
 import type { PriorityClass } from '../../types/scheduling-v1.js'
 import { demandedOneOf, immutable, kubeMeta } from '../checks.js'
@@ -23,7 +24,7 @@ export function validatePriorityClass(object: KubeObject): FieldError[] {
 }
 
 function systemError(name: string, value: number, globalDefault: boolean): string | undefined {
-  const expected = systemClasses[name]
+  const expected = getOwn(systemClasses, name)
   if (expected === undefined) return `${name} is not a known system priority class`
   if (value !== expected) return `value of ${name} PriorityClass must be ${expected}`
   return globalDefault ? `globalDefault of ${name} PriorityClass must be false` : undefined

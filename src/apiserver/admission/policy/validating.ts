@@ -1,4 +1,5 @@
 /** ValidatingAdmissionPolicy: policies judge what is written and deny, warn or note it (policy/validating). */
+
 import { Asking, type Subject } from '../../../api/cel/admission.js'
 import { type CompiledValidation, compileValidatingPolicy, type ValidatingPolicy } from '../../../api/cel/policy.js'
 import { Fault, type Value } from '../../../api/cel/values.js'
@@ -6,6 +7,7 @@ import type { KubeObject } from '../../../api/meta/object.js'
 import { ApiError } from '../../../api/meta/status.js'
 import type { ValidatingAdmissionPolicyBindingSpec, ValidatingAdmissionPolicySpec } from '../../../api/types/admissionregistration-v1.js'
 import { byteLength } from '../../../api/validation/names.js'
+import { getOwn } from '../../../base/records.js'
 import { whenAnswered } from '../../authz/unanswered.js'
 import type { Attributes } from '../attributes.js'
 import { type ExpressionPorts, namespaceFor, subjectOf, viewOf, wireOf } from '../expressions.js'
@@ -83,7 +85,7 @@ async function validate(attributes: Attributes, world: AdmissionWorld, ports: Ex
   if (!first) return
   const message = `${first.who} denied request: ${first.message}`
   const { message: whole, status } = forbiddenBy(attributes, message)
-  throw new ApiError(codes[first.reason] ?? 422, first.reason, whole, { ...status.details, causes: [{ message }] })
+  throw new ApiError(getOwn(codes, first.reason) ?? 422, first.reason, whole, { ...status.details, causes: [{ message }] })
 }
 
 /** Does what the binding wants of a denial; gives it back where the request is to be denied. */

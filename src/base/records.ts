@@ -1,0 +1,18 @@
+/** Access to plain objects whose keys come from users. `constructor`, `toString` and `__proto__` are valid keys like any other. */
+
+/** The value of an own property. `record[key]` would also find what Object.prototype has. */
+export function getOwn<T>(record: Readonly<Record<string, T>> | null | undefined, key: string): T | undefined {
+  const value = record?.[key]
+  return value !== undefined && Object.hasOwn(record as object, key) ? value : undefined
+}
+
+/** Sets an own property. Assigning to `__proto__` would change the prototype instead. */
+export function put<T>(record: Record<string, T>, key: string, value: NoInfer<T>): void {
+  if (key === '__proto__') Object.defineProperty(record, key, { value, enumerable: true, configurable: true, writable: true })
+  else record[key] = value
+}
+
+/** Object.assign() that also copies a `__proto__` key. */
+export function putAll(record: Record<string, unknown>, from: object): void {
+  for (const [key, value] of Object.entries(from)) put(record, key, value)
+}

@@ -1,0 +1,81 @@
+/** The watch cache's memory bounds and indexes, and a full store. */
+import t from 'tap'
+import { DecodedCache } from '../../src/apiserver/watch-cache/decoded-cache.js'
+import { ResourceCache } from '../../src/apiserver/watch-cache/resource-cache.js'
+import { StoredItem } from '../../src/apiserver/watch-cache/stored-item.js'
+import { withoutManagedFields } from '../../src/apiserver/watch-cache/stored-text.js'
+import { CodedError } from '../../src/base/errors.js'
+import { createResourceWorld } from '../support/resource-world.js'
+
+t.setTimeout(120_000)
+const plain = { schema: undefined, freeze: true }
+const maps = '/api/v1/namespaces/default/configmaps'
+function pod(name: string, revision: number, nodeName = '', form = plain) {
+  const value = Buffer.from(JSON.stringify({ kind: 'Pod', apiVersion: 'v1', metadata: { name }, spec: { nodeName } }))
+  return new StoredItem({ key: name, namespace: 'default', name }, revision, value, form)
+}
+
+t.test('decoded objects stay within their bound, and those in use are kept', async (t) => {
+  const form = { ...plain, decoded: new DecodedCache(2_000) }
+  const [hot, cold] = [pod('hot', 1, '', form), pod('cold', 1, '', form)]
+  const [hotObject, coldObject] = [hot.object, cold.object]
+  for (let i = 0; i < 200; i++) void [pod(`p${i}`, 1, '', form).object, hot.object]
+  t.ok(form.decoded.bytes <= 2_000)
+  t.equal(hot.object, hotObject)
+  t.not(cold.object, coldObject)
+  t.strictSame(cold.object, coldObject)
+})
+
+t.test("an event is offered only to the watchers of the Pod's old and new node", async (t) => {
+  const cache = new ResourceCache({ storage: 'pods', namespaced: true }, plain, 0)
+  const offered: string[] = []
+  const followers = Array.from({ length: 1_000 }, (_, i) => {
+    const follower = { cursor: 0, concerns: () => offered.push(`n${i}`) < 0, wake() {} }
+    cache.follow(follower, { field: 'nodeName', value: `n${i}` })
+    return follower
+  })
+  cache.put(pod('a', 1, 'n7'))
+  cache.put(pod('a', 2, 'n8'))
+  cache.notify()
+  t.strictSame(offered, ['n7', 'n8', 'n7'])
+  cache.halveHistory()
+  cache.resume(followers[0])
+  t.ok(cache.forgotten(0) && !cache.forgotten(followers[0].cursor), 'an idle watcher does not fall behind')
+})
+
+t.test('history is bounded in bytes, at the expense of the busy resource only', async (t) => {
+  const world = await createResourceWorld()
+  t.teardown(world.stop)
+  const { metadata } = await world.must(201, 'POST', maps, { metadata: { name: 'a' } })
+  await world.must(201, 'POST', '/api/v1/namespaces', { metadata: { name: 'quiet' } })
+  const value = Buffer.from(JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' }, data: { a: 'x'.repeat(1e6) } }))
+  for (let i = 0; i < 70; i++)
+    await world.store.txn({ compare: [], success: [{ type: 'put', key: '/registry/configmaps/default/a', value }], failure: [] })
+  await world.must(200, 'GET', maps)
+  const from = `?watch=1&timeoutSeconds=1&resourceVersion=${metadata.resourceVersion}`
+  t.equal((await (await world.watch(maps + from)).rest()).error?.code, 410)
+  t.match(await (await world.watch(`/api/v1/namespaces${from}`)).next(), [{ object: { metadata: { name: 'quiet' } } }])
+})
+
+t.test("only the object's own managedFields are omitted", async (t) => {
+  const managed = { name: 'a', managedFields: [{ fieldsV1: { 'k:["]': {} } }], labels: { a: 'b' } }
+  const bare = { name: 'a', labels: { a: 'b' } }
+  const of = (metadata) => JSON.stringify({ kind: 'X', metadata, spec: { metadata: managed } })
+  t.equal(withoutManagedFields(of(managed)), of(bare))
+  t.equal(withoutManagedFields(of(bare)), of(bare))
+})
+
+t.test('a server starts on a full store, refuses writes with the cause, and still reads and deletes', async (t) => {
+  const before = await createResourceWorld()
+  await before.must(201, 'POST', maps, { metadata: { name: 'a' } })
+  before.stop()
+  before.store.faults.onTxn = ({ success }) => {
+    if (success.some(({ type }) => type === 'put')) throw new CodedError('NoSpace', 'full')
+  }
+  const world = await createResourceWorld({ memory: before.store, settings: { advertise: { ip: '127.0.0.1', port: 1234 } } })
+  t.teardown(world.stop)
+  t.match(await world.must(500, 'POST', maps, { metadata: { name: 'b' } }), { message: 'etcdserver: mvcc: database space exceeded' })
+  await world.must(200, 'DELETE', `${maps}/a`)
+  t.strictSame((await world.must(200, 'GET', maps)).items, [])
+  t.strictSame(world.crashes, [])
+})
