@@ -59,7 +59,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const listening = await ports.listener?.listen({
       ...config,
       serve: withBrowserHeaders((incoming) => (pipeline as Pipeline).serve(incoming), config, context.ids),
-      onUnsent: (error) => context.log.error('a reply could not be sent', { error: messageOf(error) }),
+      onUnsent: (error) => context.log.error('Cannot send a response', { error: messageOf(error) }),
       ...(goawayChance > 0 ? { dismisses: () => chance.chance(goawayChance) } : {}),
     })
     if (listening) address = { host: listening.host, port: listening.port }

@@ -88,5 +88,5 @@ export function shownSettings(settings: ApiServerSettings): Readonly<Record<stri
 }
 
 function missing(what: string): CodedError {
-  return new CodedError('NoSuchPort', `Cannot ${what}: this stage has no port for it`)
+  return new CodedError('NoSuchPort', `Cannot ${what}: not available in the simulator`)
 }

@@ -83,10 +83,10 @@ export function createActorTransport(context: Context): Transport {
         throw error
       })
     const first = await next()
-    if (first.done) throw new CodedError('ActorDown', 'Cannot open a stream: it ended before its head')
+    if (first.done) throw new CodedError('ActorDown', 'Cannot open a stream: it ended before the response headers')
     if (!('head' in first.value)) {
       stream.close()
-      throw new CodedError('BadMessage', 'Cannot open a stream: it began without its head')
+      throw new CodedError('BadMessage', 'Cannot open a stream: the response headers are missing')
     }
     return { status: first.value.head.status, headers: first.value.head.headers, chunks: bytesOf(stream, next) }
   }

@@ -1,4 +1,5 @@
 /** JSON Merge Patch (RFC 7396): objects merge, null removes, everything else replaces. */
+import { getOwn, put } from '../../base/records.js'
 import { badRequest } from '../meta/status.js'
 import { jsonKindOf } from './go-format.js'
 
@@ -27,7 +28,7 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   const merged: Fields = isObject(target) ? { ...target } : {}
   for (const [name, value] of Object.entries(patch)) {
     if (value === null) delete merged[name]
-    else merged[name] = mergePatch(Object.hasOwn(merged, name) ? merged[name] : undefined, value)
+    else put(merged, name, mergePatch(getOwn(merged, name), value))
   }
   return merged
 }

@@ -86,5 +86,5 @@ function strictOf({ mode }: AuditBackend, stage: AuditStage, taken: Promise<void
 }
 
 function missing(what: string): CodedError {
-  return new CodedError('NoSuchPort', `Cannot ${what}: this stage has no port for it`)
+  return new CodedError('NoSuchPort', `Cannot ${what}: not available in the simulator`)
 }

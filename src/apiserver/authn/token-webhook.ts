@@ -48,7 +48,7 @@ export function createTokenWebhook({ settings, clock, log, crypto, outbound }: T
       spec: { token, audiences },
     }
     return askReview<Review>(review, { endpoint: settings.endpoint, timeoutMs, clock, outbound }).catch((error: unknown) => {
-      log.warn('The token webhook gave no answer', { error: messageOf(error) })
+      log.warn('Token webhook failed', { error: messageOf(error) })
       return undefined
     })
   }

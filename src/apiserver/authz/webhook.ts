@@ -53,7 +53,7 @@ export function createAccessWebhook({ settings, clock, log, outbound }: AccessWe
       const decision = decisionOf(status, failed)
       remember(question, decision, decision.allowed ? settings.authorizedMs : settings.unauthorizedMs)
     } catch (error) {
-      log.warn('An authorization webhook gave no answer', { webhook: name, error: messageOf(error) })
+      log.warn('Authorization webhook failed', { webhook: name, error: messageOf(error) })
       remember(question, failed(messageOf(error)), 0)
     }
     underway.delete(question)

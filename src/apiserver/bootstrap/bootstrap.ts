@@ -93,7 +93,7 @@ export async function keepSystem(world: World, system: readonly Planned[]): Prom
       if (!signal.aborted) await createAbsent(world, kept)
     } catch (error) {
       if (!(error instanceof CodedError)) throw error
-      log.warn('The system objects could not be looked after', { message: messageOf(error) })
+      log.warn('Cannot restore the system objects', { message: messageOf(error) })
     }
   }
 }

@@ -35,7 +35,7 @@ export function attend(context: Context, label: string, see: (name: string) => P
   }
   const failed = (name: string, error: unknown): number => {
     if (!(error instanceof CodedError || error instanceof ApiError)) throw error
-    if (!signal.aborted) log.warn('Something could not be seen to', { what: label, name, message: messageOf(error) })
+    if (!signal.aborted) log.warn('Reconcile failed; retrying', { what: label, name, message: messageOf(error) })
     return retryMs
   }
   signal.addEventListener('abort', () => wake(), { once: true })

@@ -74,7 +74,7 @@ export function serveDefinitions(world: World): void {
         if (!done) context.clock.after(retryMs, () => look(name))
       } catch (error) {
         if (!(error instanceof CodedError)) throw error
-        context.log.warn('A definition could not be seen to', { name, message: messageOf(error) })
+        context.log.warn('Cannot reconcile a CustomResourceDefinition', { name, message: messageOf(error) })
         due.add(name)
         await sleep(context.clock, retryMs, context.signal).catch(() => {})
       }

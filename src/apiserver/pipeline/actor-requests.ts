@@ -24,7 +24,7 @@ export async function answerCall(pipeline: Pipeline, request: ApiRequest, receiv
     throw new CodedError('ResponseTooLarge', `The response to ${request.method} ${request.path} exceeds ${bodyBytesMax} bytes`)
   }
   if (reply.type === 'cut') throw connectionBroken()
-  return { status: 400, headers: { 'content-type': 'text/plain' }, body: bytesOf('Upgrade requests have no meaning here\n') }
+  return { status: 400, headers: { 'content-type': 'text/plain' }, body: bytesOf('Upgrade requests need HTTPS\n') }
 }
 
 export async function answerStream(
@@ -96,7 +96,7 @@ function incomingOf(
 
 /** To the cast a broken connection is what the server's death looks like: nobody knows what came of the request. */
 function connectionBroken(): CodedError {
-  return new CodedError('ActorDown', 'Cannot tell the outcome of the request: the connection broke')
+  return new CodedError('ActorDown', 'The connection broke; the outcome of the request is unknown')
 }
 
 const successStatus = JSON.stringify({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' })

@@ -134,7 +134,7 @@ export interface ListenOptions {
   readonly namedCertificates?: readonly NamedCertificate[]
   /** Asked with each request of HTTP/2: whether its connection takes no more of them. */
   readonly dismisses?: () => boolean
-  /** Hears why a reply could not be sent, as when its head is none that HTTP has; the client's request is cut off then. */
+  /** Hears why Cannot send a response, as when its head is none that HTTP has; the client's request is cut off then. */
   readonly onUnsent?: (error: unknown) => void
   readonly serve: Serve
 }

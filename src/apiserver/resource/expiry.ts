@@ -40,7 +40,7 @@ export async function expireEvents(options: {
       for (let i = 0; i < old.length && !signal.aborted; i += batchEvents) await deleteUnchanged(store, old.slice(i, i + batchEvents))
     } catch (error) {
       if (!(error instanceof CodedError)) throw error
-      log.warn('Events could not be swept', { message: messageOf(error) })
+      log.warn('Cannot delete expired Events', { message: messageOf(error) })
     }
   }
 }

@@ -155,5 +155,5 @@ function latin1(bytes: Uint8Array): string {
 }
 
 function badAnswer(why: string): CodedError {
-  return new CodedError('BadAnswer', `Cannot read the answer: ${why}`)
+  return new CodedError('BadAnswer', `Cannot read the response: ${why}`)
 }

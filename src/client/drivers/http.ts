@@ -92,7 +92,7 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
       const timer = setTimeout(
         () =>
           timeout.abort(
-            new CodedError('DeadlineExceeded', `Cannot ${request.method} ${request.path}: no answer within ${Math.round(timeoutMs)} ms`),
+            new CodedError('DeadlineExceeded', `Cannot ${request.method} ${request.path}: no response within ${Math.round(timeoutMs)} ms`),
           ),
         timeoutMs,
       )
@@ -140,7 +140,7 @@ function headersOf({ headers }: IncomingMessage): Record<string, string> {
 }
 
 function cancelled(signal: AbortSignal | undefined): CodedError {
-  return signal?.reason instanceof CodedError ? signal.reason : new CodedError('Cancelled', 'The caller gave up', { cause: signal?.reason })
+  return signal?.reason instanceof CodedError ? signal.reason : new CodedError('Cancelled', 'The request was cancelled', { cause: signal?.reason })
 }
 
 function accident(error: unknown, connected: boolean): CodedError {

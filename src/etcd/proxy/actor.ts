@@ -95,10 +95,10 @@ export const storeProxyActor: Behaviour<StoreProtocol, StoreProxyConfig, StorePr
           throw refused('change the members')
         },
         defragment: () => {
-          throw refused('make its files smaller')
+          throw refused('defragment')
         },
         transferLeadership: () => {
-          throw refused('move the lead')
+          throw refused('move the leader')
         },
       },
       casts: { raft: () => {} },
@@ -169,7 +169,7 @@ async function statusOf({ self }: Context, ask: Ask): Promise<ReplicaStatus> {
     }),
     alarmsOf(ask).catch(() => []),
   ])
-  if (!found.header) throw new CodedError('NoLeader', 'etcd: an answer without a header')
+  if (!found.header) throw new CodedError('NoLeader', 'etcd: response has no header')
   const hasLeader = found.leader !== 0
   return {
     id: 1,

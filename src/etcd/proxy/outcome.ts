@@ -41,11 +41,11 @@ export function storeError(error: unknown, doing: 'read' | 'write'): CodedError 
     case status.unauthenticated:
       return new CodedError('AuthRefused', text, { details: { reason: message } })
     default:
-      return doing === 'read' ? new CodedError('NoLeader', text) : new CodedError('LeaderChanged', `${text}; it may have been done`)
+      return doing === 'read' ? new CodedError('NoLeader', text) : new CodedError('LeaderChanged', `${text}; the write may have been applied`)
   }
 }
 
 /** For what only replicas of our own can do. */
 export function refused(what: string): CodedError {
-  return new CodedError('InvalidRequest', `Cannot ${what}: the store is an etcd of its own; ask it with etcdctl`)
+  return new CodedError('InvalidRequest', `Cannot ${what}: the store is an external etcd; use etcdctl`)
 }

@@ -109,6 +109,7 @@ function watch(context: Context, client: Client, group: readonly [Matches, ...Ma
     clock,
     random,
     log,
+    problem: (key, message) => context.problem?.(key, message),
     signal,
     sink: {
       listing() {},
