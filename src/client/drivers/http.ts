@@ -140,7 +140,9 @@ function headersOf({ headers }: IncomingMessage): Record<string, string> {
 }
 
 function cancelled(signal: AbortSignal | undefined): CodedError {
-  return signal?.reason instanceof CodedError ? signal.reason : new CodedError('Cancelled', 'The request was cancelled', { cause: signal?.reason })
+  return signal?.reason instanceof CodedError
+    ? signal.reason
+    : new CodedError('Cancelled', 'The request was cancelled', { cause: signal?.reason })
 }
 
 function accident(error: unknown, connected: boolean): CodedError {

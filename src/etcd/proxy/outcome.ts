@@ -41,7 +41,9 @@ export function storeError(error: unknown, doing: 'read' | 'write'): CodedError 
     case status.unauthenticated:
       return new CodedError('AuthRefused', text, { details: { reason: message } })
     default:
-      return doing === 'read' ? new CodedError('NoLeader', text) : new CodedError('LeaderChanged', `${text}; the write may have been applied`)
+      return doing === 'read'
+        ? new CodedError('NoLeader', text)
+        : new CodedError('LeaderChanged', `${text}; the write may have been applied`)
   }
 }
 
