@@ -11,12 +11,13 @@ export type { LogRecord } from './base/log.js'
 export type { ChaosEvent, ChaosResult, Verdict } from './chaos/result.js'
 export type { ActorInfo } from './cluster/actor-info.js'
 export type { ChaosRun, ClusterChaos } from './cluster/chaos.js'
-export { type Cluster, type ClusterEvent, createCluster, type Progress } from './cluster/cluster.js'
+export { createCluster } from './cluster/cluster.js'
 export { openImageStore } from './cluster/images.js'
 export type { ClusterErrorCode, ClusterOptions, ExternalEtcd } from './cluster/options.js'
 export type { ClusterRuntime, RuntimeName, RuntimePreference } from './cluster/runtime-preference.js'
 export { createStore, type Store, type StoreOptions } from './cluster/store-alone.js'
 export type { TraceOptions, TraceRecording } from './cluster/trace-feed.js'
+export type { Cluster, ClusterEvent, Progress } from './cluster/types.js'
 export type {
   Image,
   ImageConfig,

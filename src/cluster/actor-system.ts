@@ -1,0 +1,116 @@
+/** The thread host, the supervision tree, and the actor through which the main thread sends messages. */
+import { CodedError } from '../base/errors.js'
+import { createRandom } from '../base/random.js'
+import { createHttpTransport } from '../client/drivers/http.js'
+import type { Transport } from '../client/transport.js'
+import { createActorTransport } from '../client/transport-actor.js'
+import type { Context } from '../kernel/context.js'
+import type { HostEvent } from '../kernel/host-insight.js'
+import type { NoProtocol } from '../kernel/protocol.js'
+import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
+import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
+import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
+import { type ClusterChaos, createClusterChaos, createThreadStage } from './chaos.js'
+import { exitCode, httpStatus } from './drivers/probes.js'
+import { entryOf } from './entries.js'
+import type { ClusterOptions, ClusterSettings } from './options.js'
+import { sparesOf, withPlacement } from './placement.js'
+import type { Prepared } from './surroundings.js'
+import { topology } from './topology.js'
+import { createTraceFeed, type TraceFeed } from './trace-feed.js'
+
+export interface ActorSystem {
+  readonly host: ThreadHost
+  readonly supervisor: Supervisor
+  /** The context of the main thread's actor. */
+  readonly context: Context
+  /** Reaches the API server by actor messages. */
+  readonly transport: Transport
+  /** Reaches the API server over HTTPS, as the administrator. */
+  readonly https: Transport
+  readonly traces: TraceFeed
+  readonly chaos: ClusterChaos
+  close(): Promise<void>
+}
+
+export interface ActorSystemConfig extends Prepared {
+  readonly settings: ClusterSettings
+  readonly options: ClusterOptions
+  /** Aborted when the cluster begins to stop. */
+  readonly signal: AbortSignal
+  onHostEvent(event: HostEvent): void
+  onSupervisionEvent(event: SupervisionEvent): void
+}
+
+/** No actor runs until `supervisor.start()`. */
+export async function createActorSystem(config: ActorSystemConfig): Promise<ActorSystem> {
+  const { settings, options, surroundings, server, signal } = config
+  const { onLog, hangMs, seed = randomSeed(), spares } = options
+  const clock = createSystemClock()
+  const tree = withPlacement(topology(settings, surroundings), settings, options)
+  const host = createThreadHost({
+    entryOf,
+    seed,
+    watchdog: { hangMs },
+    heapMiBDefault: 512,
+    spares: sparesOf(tree, spares),
+    oversight: { onEvent: config.onHostEvent },
+    ...(onLog ? { onLog } : {}),
+  })
+  const traces = createTraceFeed(host, settings.name)
+  const { context, leave } = await joinMainThread(host)
+  const onEvent = (event: SupervisionEvent): void => {
+    config.onSupervisionEvent(event)
+    stage.supervised(event)
+  }
+  const supervisor = createSupervisor(tree, { host, clock, random: createRandom(`${seed}/supervisor`), onEvent })
+  const transport = createActorTransport(context)
+  const { caCertificate: ca, adminCertificate: cert, adminKey: key } = surroundings.pki
+  const https = createHttpTransport({ server, ca, cert, key })
+  const env = { ...process.env, KUBECONFIG: `${surroundings.directory}/kubeconfig` }
+  const stage = createThreadStage({
+    context,
+    clock,
+    supervisor: () => supervisor,
+    faults: activatingFaults(host, supervisor),
+    transport,
+    https,
+    http: httpStatus,
+    command: (command, timeoutMs) => exitCode(command, timeoutMs, env),
+    signal,
+  })
+  let isClosed = false
+  const chaos = createClusterChaos(
+    () => (isClosed ? undefined : stage),
+    () => context,
+    createRandom(`${seed}/chaos`),
+  )
+  const close = async (): Promise<void> => {
+    await supervisor.stop()
+    https.close()
+    await leave()
+    await host.close()
+    traces.close()
+    isClosed = true
+  }
+  return { host, supervisor, context, transport, https, traces, chaos, close }
+}
+
+/** Closes the host if it fails. */
+async function joinMainThread(host: ThreadHost): Promise<{ context: Context; leave(): Promise<void> }> {
+  let context: Context | undefined
+  try {
+    const guest = await host.join<NoProtocol>('cluster', {
+      role: 'cluster',
+      init(own) {
+        context = own
+        return {}
+      },
+    })
+    if (!context) throw new CodedError('StartFailed', "Cannot start the cluster: the main thread's actor did not start")
+    return { context, leave: () => guest.leave() }
+  } catch (error) {
+    await host.close()
+    throw error
+  }
+}

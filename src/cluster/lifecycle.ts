@@ -1,0 +1,193 @@
+/** The order in which a cluster's parts start and stop. */
+import { CodedError } from '../base/errors.js'
+import { createClient } from '../client/client.js'
+import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
+import { createSystemClock } from '../kernel/thread/platform.js'
+import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
+import { type ActorSystem, createActorSystem } from './actor-system.js'
+import { type DataDir, openDataDir } from './drivers/data-dir.js'
+import type { LoopbackShare } from './drivers/loopback.js'
+import { planAddresses } from './drivers/network.js'
+import { describeRuntime, type RuntimeChoice, startRuntime } from './drivers/runtime.js'
+import { createEventStream } from './event-stream.js'
+import { watchForLoss } from './lost-store.js'
+import type { ClusterOptions, ClusterSettings } from './options.js'
+import { podNetworkConfig } from './pod-network.js'
+import { leave, untilReady } from './readiness.js'
+import type { ClusterRuntime } from './runtime-preference.js'
+import { type ScheduledBackups, startBackups } from './scheduled-backups.js'
+import { type ClusterStore, createClusterStore } from './store.js'
+import { type Prepared, prepare } from './surroundings.js'
+import { replicaNames } from './topology.js'
+import type { ClusterEvent, Progress } from './types.js'
+
+/** The parts of a cluster that has started. */
+export interface Started extends Prepared, ActorSystem {
+  readonly settings: ClusterSettings
+  readonly options: ClusterOptions
+  readonly dataDir: DataDir
+  readonly runtime: ClusterRuntime
+  readonly store: ClusterStore
+  /** Aborted when the cluster begins to stop. */
+  readonly signal: AbortSignal
+}
+
+/** The start fails when the API server has crashed this many times. */
+const apiServerCrashesMax = 3
+const startTimeoutMs = 60_000
+const startTimeoutMsPerNode = 250
+
+export class Lifecycle {
+  readonly events = createEventStream<ClusterEvent>()
+  state: 'running' | 'stopping' | 'stopped' = 'running'
+  #settings: ClusterSettings
+  readonly #options: ClusterOptions
+  readonly #runtimeChoice: RuntimeChoice
+  readonly #progress: (progress: Progress) => void
+  readonly #clock = createSystemClock()
+  readonly #stopping = new AbortController()
+  readonly #startFailed = new AbortController()
+  readonly #running = new Set<string>()
+  #apiServerCrashes = 0
+  #dataDir: DataDir | undefined
+  #loopback: LoopbackShare | undefined
+  #actors: ActorSystem | undefined
+  #runtime: RuntimeServer | undefined
+  #backups: ScheduledBackups | undefined
+  #starting: Promise<Started> | undefined
+  #stopped: Promise<void> | undefined
+
+  constructor(settings: ClusterSettings, runtime: RuntimeChoice, options: ClusterOptions, progress: (progress: Progress) => void) {
+    this.#settings = settings
+    this.#runtimeChoice = runtime
+    this.#options = options
+    this.#progress = progress
+  }
+
+  /** After a failure, the caller must call stop(). */
+  start(): Promise<Started> {
+    this.#starting ??= this.#start()
+    return this.#starting
+  }
+
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop()
+    return this.#stopped
+  }
+
+  async #start(): Promise<Started> {
+    const options = this.#options
+    const { signal } = this.#stopping
+    const dataDir = await openDataDir(options.dataDir)
+    this.#dataDir = dataDir
+    this.#progress({ step: 'directory', done: 1, of: 1 })
+    const settings = await planAddresses(this.#settings, dataDir, (share) => (this.#loopback = share))
+    this.#settings = settings
+    signal.throwIfAborted()
+    const prepared = await prepare(settings, options, dataDir, (message) => this.#warn(message))
+    signal.throwIfAborted()
+    this.#progress({ step: 'certificates', done: 1, of: 1 })
+    const actors = await createActorSystem({
+      ...prepared,
+      settings,
+      options,
+      signal,
+      onHostEvent: (event) => this.events.push(event),
+      onSupervisionEvent: (event) => this.#onSupervisionEvent(event),
+    })
+    this.#actors = actors
+    await this.#startActors(actors, prepared)
+    const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
+    if (options.chaos) await actors.chaos.install()
+    if (options.backup)
+      this.#backups = startBackups(this.#clock, store, options.backup, (message) =>
+        this.#warn('A snapshot of the store was not written', { message }),
+      )
+    return {
+      ...prepared,
+      ...actors,
+      settings,
+      options,
+      dataDir,
+      store,
+      signal,
+      runtime: describeRuntime(this.#runtimeChoice, this.#runtime),
+    }
+  }
+
+  /** Starts the actors and the runtime server together, and waits until the cluster is ready. */
+  async #startActors(actors: ActorSystem, prepared: Prepared): Promise<void> {
+    const { supervisor } = actors
+    const { directory, externalEtcd } = prepared.surroundings
+    const fail = (error: unknown): void => this.#startFailed.abort(error)
+    const signal = AbortSignal.any([this.#stopping.signal, this.#startFailed.signal])
+    const finished = new AbortController()
+    const replicas = replicaNames(this.#settings.replicas)
+    if (!externalEtcd) void watchForLoss({ supervisor, replicas, directory }, this.#clock, AbortSignal.any([signal, finished.signal]), fail)
+    const parts = [Promise.race([supervisor.start(), aborted(signal)]), this.#startRuntime(prepared), this.#untilReady(actors, signal)]
+    // Every part must settle even after a failure, so that stop() knows all that was started.
+    await Promise.all(parts.map((part) => part.catch(fail)))
+    finished.abort()
+    signal.throwIfAborted()
+  }
+
+  async #startRuntime({ surroundings, runId: cluster }: Prepared): Promise<void> {
+    const { directory: dataDir, runtimeSocket: socket } = surroundings
+    if (socket === '') return
+    const network = podNetworkConfig(this.#settings, surroundings)
+    this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, onLog: this.#options.onLog })
+  }
+
+  #untilReady({ transport }: ActorSystem, signal: AbortSignal): Promise<void> {
+    const { components, nodes } = this.#settings
+    const clock = this.#clock
+    return untilReady(
+      {
+        transport,
+        client: createClient({ transport, clock, userAgent: 'troupe' }),
+        clock,
+        nodes: components?.hasKubelets === false ? 0 : nodes.length,
+        accounts: !components?.controllersOff.includes('serviceaccount-controller'),
+        signal,
+        onProgress: (step, done, of) => this.#progress({ step, done, of }),
+      },
+      startTimeoutMs + startTimeoutMsPerNode * nodes.length,
+    )
+  }
+
+  #onSupervisionEvent(event: SupervisionEvent): void {
+    const { type, name, reason } = event
+    this.events.push(event)
+    if (type === 'ended' && name === 'apiserver' && reason?.type === 'crashed' && ++this.#apiServerCrashes === apiServerCrashesMax)
+      this.#startFailed.abort(new CodedError('StartFailed', `Cannot start the cluster: the API server crashes: ${reason.message}`))
+    if (type === 'ended' || type === 'removed') this.#running.delete(name)
+    if (type === 'running')
+      this.#progress({ step: 'actors', done: this.#running.add(name).size, of: this.#actors?.supervisor.names().length ?? 0 })
+  }
+
+  #warn(message: string, fields?: Readonly<Record<string, unknown>>): void {
+    this.#options.onLog?.({ at: this.#clock.now(), level: 'warn', actor: 'cluster', message, ...(fields ? { fields } : {}) })
+  }
+
+  async #stop(): Promise<void> {
+    this.state = 'stopping'
+    this.#stopping.abort(new CodedError('Aborted', 'the cluster was stopped'))
+    // A start in progress must end first, or it would create things that are never stopped.
+    const started = await this.#starting?.catch(() => undefined)
+    if (started) await leave(started.context, this.#settings.components?.leaveMs)
+    await this.#backups?.stop()
+    await this.#actors?.close()
+    await this.#runtime?.stop()
+    this.#loopback?.release()
+    await this.#dataDir?.release()
+    this.state = 'stopped'
+    this.events.close()
+  }
+}
+
+function aborted(signal: AbortSignal): Promise<never> {
+  return new Promise((_, reject) => {
+    if (signal.aborted) reject(signal.reason)
+    signal.addEventListener('abort', () => reject(signal.reason), { once: true })
+  })
+}

@@ -1,0 +1,95 @@
+/** Prepares what the actors need before any of them starts: certificates, ports, socket paths and the kubeconfig. */
+import { randomSeed } from '../kernel/thread/platform.js'
+import { servingPairIn } from './drivers/argument-files.js'
+import { type DataDir, writeWhole } from './drivers/data-dir.js'
+import { openEtcd } from './drivers/etcd.js'
+import { openExternalEtcd } from './drivers/external-etcd.js'
+import { placeNameServer } from './drivers/network.js'
+import { keptFrontProxy, keptPki } from './drivers/pki-folders.js'
+import { probePort, probePorts } from './drivers/port.js'
+import { renderKubeconfig } from './kubeconfig.js'
+import type { ClusterOptions, ClusterSettings } from './options.js'
+import type { ClusterPki, EtcdAccess, PkiRequest } from './pki.js'
+import { storeOf } from './store-identity.js'
+import { type Surroundings, urlsOf } from './topology.js'
+
+export interface Prepared {
+  readonly surroundings: Surroundings
+  /** Unique to this run of this cluster. It marks the containers' processes. */
+  readonly runId: string
+  readonly server: string
+  readonly servers: readonly string[]
+  readonly kubeconfig: string
+  readonly etcd: EtcdAccess | undefined
+}
+
+type Warn = (message: string) => void
+
+export async function prepare(settings: ClusterSettings, options: ClusterOptions, dataDir: DataDir, warn: Warn): Promise<Prepared> {
+  const { name, host } = settings
+  const [pki, port] = await Promise.all([loadPki(settings, dataDir, warn), choosePort(settings, dataDir)])
+  const morePorts = await probePorts(host, settings.port === 0 ? 0 : settings.port + 1, settings.apiServers - 1)
+  const servers = urlsOf(host, [port, ...morePorts])
+  const [server = ''] = servers
+  const kubeconfig = renderKubeconfig({ name, server, pki })
+  await writeWhole(`${dataDir.path}/kubeconfig`, kubeconfig)
+  if (options.kubeconfig) await writeWhole(options.kubeconfig, kubeconfig)
+
+  const runId = `${name}-${randomSeed().slice(0, 8)}`
+  const etcd = await openEtcd(dataDir, settings, pkiRequest(settings), warn)
+  const frontProxy = await keptFrontProxy(dataDir, name, warn)
+  const nameServer = await placeNameServer(settings)
+  const externalEtcd = await openExternalEtcd(dataDir, settings)
+  const surroundings: Surroundings = {
+    directory: dataDir.path,
+    pki,
+    frontProxy,
+    port,
+    morePorts,
+    runtimeSocket: hasContainers(settings) ? runtimeSocketOf(dataDir.path, runId) : '',
+    ...(nameServer ? { nameServer } : {}),
+    ...(externalEtcd ? { externalEtcd } : { store: await storeOf(dataDir) }),
+    ...(etcd ? { etcd: etcd.listening } : {}),
+  }
+  await dataDir.writeState({ ...(await dataDir.readState()), runtime: settings.runtime })
+  return { surroundings, runId, server, servers, kubeconfig, etcd: etcd?.access }
+}
+
+function pkiRequest({ name, host, serviceCidr }: ClusterSettings): PkiRequest {
+  const isAddress = /^[0-9.]+$|:/.test(host)
+  const inCluster = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local']
+  return {
+    clusterName: name,
+    dnsNames: [...new Set(['localhost', ...inCluster, ...(isAddress ? [] : [host])])],
+    ipAddresses: [...new Set(['127.0.0.1', '::1', serviceCidr.replace(/\.0\/.*/, '.1'), ...(isAddress ? [host] : [])])],
+  }
+}
+
+async function loadPki(settings: ClusterSettings, dataDir: DataDir, warn: Warn): Promise<ClusterPki> {
+  const { components } = settings
+  const pki = await keptPki(dataDir, pkiRequest(settings), warn)
+  if (!components) return pki
+  const { withCertificates } = await import('./arguments/certificates.js')
+  const { certDir, serving } = components
+  const own = { certificate: pki.serverCertificate, key: pki.serverKey }
+  return withCertificates(pki, components, serving ?? (certDir === undefined ? undefined : await servingPairIn(certDir, own)))
+}
+
+/** The configured port, else the one that this data directory used last, else any free one. */
+async function choosePort({ host, port }: ClusterSettings, dataDir: DataDir): Promise<number> {
+  if (port !== 0) return probePort(host, port)
+  const last = (await dataDir.readState())['port']
+  const chosen = typeof last === 'number' ? await probePort(host, last).catch(() => probePort(host, 0)) : await probePort(host, 0)
+  await dataDir.writeState({ ...(await dataDir.readState()), port: chosen })
+  return chosen
+}
+
+function hasContainers({ runtime, nodes, components }: ClusterSettings): boolean {
+  return runtime !== 'sim' && nodes.length > 0 && components?.hasKubelets !== false
+}
+
+/** A Unix socket's path is limited to 107 bytes, which a data directory's path may exceed. */
+function runtimeSocketOf(dataDir: string, runId: string): string {
+  const inside = `${dataDir}/runtime.sock`
+  return Buffer.byteLength(inside) <= 100 ? inside : `/tmp/${runId}.sock`
+}

@@ -1,0 +1,55 @@
+/** The public interface of a running cluster. */
+import type { HostEvent } from '../kernel/host-insight.js'
+import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
+import type { ActorInfo } from './actor-info.js'
+import type { ClusterChaos } from './chaos.js'
+import type { EtcdAccess } from './pki.js'
+import type { ClusterRuntime } from './runtime-preference.js'
+import type { ClusterStore } from './store.js'
+import type { TraceOptions, TraceRecording } from './trace-feed.js'
+
+/** Progress of one step of a cluster's start. */
+export interface Progress {
+  readonly step: 'directory' | 'certificates' | 'actors' | 'api' | 'nodes'
+  readonly done: number
+  readonly of: number
+}
+
+/** An actor's start, exit or restart, a parked message, or a cycle of calls. */
+export type ClusterEvent = SupervisionEvent | HostEvent
+
+/** A running cluster. */
+export interface Cluster extends AsyncDisposable {
+  readonly name: string
+  /** URL of the API server: https://127.0.0.1:PORT. */
+  readonly server: string
+  /** URLs of all API servers. `server` is the first. */
+  readonly servers: readonly string[]
+  /** The administrator's kubeconfig, as text. */
+  readonly kubeconfig: string
+  /** Path of the administrator's kubeconfig file. */
+  readonly kubeconfigPath: string
+  readonly dataDir: string
+  /** The container runtime that was chosen, and what it lacks on this machine. */
+  readonly runtime: ClusterRuntime
+  /** 'degraded' while an actor has failed too often and is retried only occasionally. The other actors keep running. */
+  readonly state: 'running' | 'degraded' | 'stopping' | 'stopped'
+  /** Endpoints and credentials of the etcd API. Present only with the `etcdPort` option. */
+  readonly etcd?: EtcdAccess
+  /** Lists the actors with their state, restarts and resource use. */
+  actors(): Promise<ActorInfo[]>
+  /** Kills an actor and resolves when it is dead. Its supervisor restarts it. Throws 'NoSuchActor'. */
+  kill(name: string): Promise<void>
+  /** Restarts an actor now, even a stopped or degraded one, and resolves when it is ready. Throws 'NoSuchActor'. */
+  restart(name: string): Promise<void>
+  /** Injects faults and runs chaos plans; see docs/guides/chaos.md. */
+  readonly chaos: ClusterChaos
+  /** Status, membership and snapshots of the store; see docs/guides/backup.md. */
+  readonly store: ClusterStore
+  /** Supervision events, from the moment the iteration begins. */
+  readonly events: AsyncIterable<ClusterEvent>
+  /** Records the messages between actors until the signal is aborted or the iteration ends. Throws 'NotRunning'. */
+  trace(options?: TraceOptions): TraceRecording
+  /** Stops the cluster and removes its directory if it is ephemeral. Idempotent. */
+  stop(): Promise<void>
+}
