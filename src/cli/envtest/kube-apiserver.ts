@@ -1,0 +1,41 @@
+/** The `kube-apiserver` launcher: runs a cluster that is configured by kube-apiserver's flags. */
+import { once } from 'node:events'
+import { CodedError } from '../../base/errors.js'
+import { catalogue } from '../../cluster/arguments/catalogue.js'
+import { splitArguments } from '../../cluster/arguments/parse.js'
+import { type ClusterOptions, createCluster } from '../../index.js'
+import { launcherDataDir } from './etcd.js'
+
+/** What runs besides the API server. */
+interface Extras {
+  readonly controllers: boolean
+  readonly nodes: number
+}
+
+export async function runApiServer(args: readonly string[], { controllers, nodes }: Extras, signal: AbortSignal): Promise<void> {
+  const given = splitArguments(catalogue.kubeApiServer, args)
+  const { 'etcd-servers': servers, 'etcd-cafile': ca, 'etcd-certfile': certificate, 'etcd-keyfile': key, ...flags } = given
+  if (!servers) throw new CodedError('InvalidOption', '--etcd-servers is required')
+  const dataDir = await launcherDataDir(servers)
+  const etcd = { endpoints: servers.split(','), ...(ca && { ca }), ...(certificate && { certificate }), ...(key && { key }) }
+  // envtest enables only RBAC, which grants kubelets nothing.
+  const modes = flags['authorization-mode']
+  if (nodes > 0 && modes && !modes.split(',').includes('Node')) flags['authorization-mode'] = `Node,${modes}`
+  const cluster = await createCluster({
+    name: 'envtest',
+    runtime: 'sim',
+    nodes,
+    spares: 0,
+    disable: controllers ? [] : ['controllers', 'scheduler', 'dns'],
+    ...(dataDir ? { dataDir, replicas: 1 } : { store: { etcd } }),
+    kubeApiServer: flags,
+    signal,
+    onLog,
+  })
+  if (!signal.aborted) await once(signal, 'abort')
+  await cluster.stop()
+}
+
+const onLog: NonNullable<ClusterOptions['onLog']> = ({ at, level, actor, message, fields }) => {
+  process.stderr.write(`${new Date(at).toISOString()} ${level} ${actor} ${message} ${fields ? JSON.stringify(fields) : ''}\n`)
+}
