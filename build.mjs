@@ -1,154 +1,240 @@
 #!/usr/bin/env node
 /**
- * Builds dist/ from src/, actors/ and test/: one .js for each .ts, so that `new URL('../actors/x.js', import.meta.url)`
- * means the same in the sources and in the package. Worker entries are bundled besides, each into one CommonJS file, with
- * the code that V8 makes of it: a cluster starts two dozen threads, and a thread loads that in a fraction of the time that it takes
- * to find, link and compile a hundred modules. Types are checked by `npm run lint`, not here: a build takes a second and `npm start` needs no more.
+ * Builds dist/. Each .ts file becomes one .js file, so `new URL('../actors/x.js', import.meta.url)` means the same in the sources and in
+ * the package. Types are checked by `npm run lint`, not here.
  *
- *   node build.mjs            everything that changed since the last build
- *   node build.mjs --clean    from nothing
+ *   node build.mjs             Rebuild what changed
+ *   node build.mjs --clean     Rebuild everything
+ *   node build.mjs --package   Build what is published: with declarations, without tests and source maps
+ *   node build.mjs --prepare   The same, but only when another project installs this checkout, as from a git URL
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
-import { parse } from 'acorn'
-import { simple } from 'acorn-walk'
-import { build, transform } from 'esbuild'
-import { writeDescriptions } from './test/generators/descriptions.mjs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { posix, resolve } from 'node:path'
 
-const out = 'dist'
-if (process.argv.includes('--clean')) rmSync(out, { recursive: true, force: true })
+const { basename, dirname, join, relative } = posix
+const has = (flag) => process.argv.includes(flag)
 
-const sources = ['src', 'actors', 'test']
-  .filter((dir) => existsSync(dir))
-  .flatMap((dir) => readdirSync(dir, { recursive: true }).map((file) => join(dir, file)))
-  .filter((file) => file.endsWith('.ts') && !file.endsWith('.d.ts'))
+// npm also runs `prepare` for `npm ci`, `npx` and `npm pack` in the checkout itself, possibly without development dependencies.
+const npmProject = process.env.npm_config_local_prefix
+if (has('--prepare') && npmProject && existsSync(npmProject) && realpathSync(npmProject) === realpathSync('.')) process.exit(0)
 
-const stale = (from, to) => !existsSync(to) || statSync(to).mtimeMs < statSync(from).mtimeMs
+const { parse } = await import('acorn')
+const { simple } = await import('acorn-walk')
+const { build, transform } = await import('esbuild')
 
-/** The code with this text at all these places. */
-function inserted(code, text, places) {
+const forPackage = has('--package') || has('--prepare')
+const filesIn = (dir) => (existsSync(dir) ? readdirSync(dir, { recursive: true }).map((file) => join(dir, file.replaceAll('\\', '/'))) : [])
+const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])].flatMap(filesIn).filter((file) => /(?<!\.d)\.ts$/.test(file))
+const outputOf = (source, extension = '.js') => join('dist', source.replace(/\.ts$/, extension))
+const modifiedAt = (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
+const scriptModifiedAt = modifiedAt('build.mjs')
+const newest = Math.max(scriptModifiedAt, ...sources.filter((file) => !file.startsWith('test/')).map(modifiedAt))
+
+/** `exports` in package.json is the table of entry points. An entry with a `require` condition is also built as CommonJS. */
+const entryPoints = Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports)
+  .filter((entry) => typeof entry === 'object')
+  .map((entry) => ({ source: (entry.import ?? entry).default.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts'), commonJs: 'require' in entry }))
+
+/** Piscina finds its worker beside itself, and msgpackr's addon is native. */
+const bundling = { bundle: true, platform: 'node', target: 'node20', external: ['piscina', 'msgpackr-extract'], logLevel: 'error' }
+
+/** Globals that fake timers replace, and their counterparts in real-time.ts. */
+const realTimeSource = 'src/kernel/thread/real-time.ts'
+const timerNames = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask']
+const realTimeGlobals = {
+  ...Object.fromEntries([...timerNames, 'performance'].map((name) => [name, `__realTime.${name}`])),
+  'Date.now': '__realTime.now',
+  'process.nextTick': '__realTime.nextTick',
+}
+
+function write(file, text) {
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, text)
+}
+
+function insertAt(code, text, offsets) {
   let [changed, from] = ['', 0]
-  for (const place of places.sort((a, b) => a - b)) {
-    changed += code.slice(from, place) + text
-    from = place
+  for (const offset of offsets.sort((a, b) => a - b)) {
+    changed += code.slice(from, offset) + text
+    from = offset
   }
   return changed + code.slice(from)
 }
 
 /**
- * Writes `{ ...a, b }` as `{ ...null, ...a, b }`, which means the same. V8 in Node 20 makes a hidden class for every single object that begins as a copy of
- * another and goes on: that takes microseconds, and whatever reads such objects is slow ever after. Lines stay as they are.
+ * Writes `{ ...a, b }` as the equivalent `{ ...null, ...a, b }`. V8 in Node 20 creates a new hidden class for every object that starts
+ * as a copy and then gains properties, which slows down all code that reads such objects. Line numbers do not change.
  */
 function steadyShapes(code) {
-  const places = []
+  if (!code.includes('...')) return code
+  const offsets = []
   simple(parse(code, { ecmaVersion: 'latest', sourceType: 'module' }), {
     ObjectExpression({ start, properties }) {
-      if (properties.length > 1 && properties[0].type === 'SpreadElement') places.push(start + 1)
+      if (properties.length > 1 && properties[0].type === 'SpreadElement') offsets.push(start + 1)
     },
   })
-  return inserted(code, ' ...null,', places)
+  return insertAt(code, ' ...null,', offsets)
 }
 
-/** Writes `importModule(x)` for `import(x)`, as kernel/thread/bundle.ts has it. */
+/** Writes `importModule(x)` for `import(x)`, which is not available to code that node:vm runs. */
 function withoutImport(code) {
-  const places = []
+  if (!code.includes('import(')) return code
+  const offsets = []
   simple(parse(code, { ecmaVersion: 'latest', sourceType: 'script', allowHashBang: true }), {
-    ImportExpression: ({ start }) => void places.push(start + 'import'.length),
+    ImportExpression: ({ start }) => void offsets.push(start + 'import'.length),
   })
-  return inserted(code, 'Module', places)
+  return insertAt(code, 'Module', offsets)
 }
 
 /** One non-ASCII character, which esbuild leaves in comments and regular expressions, doubles the memory that each thread needs for the source. */
 const asciiOnly = (code) => code.replace(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
-let failed = 0
-await Promise.all(
-  sources.map(async (file) => {
-    const target = join(out, file.replace(/\.ts$/, '.js'))
-    if (!stale(file, target)) return
-    try {
-      const { code, map } = await transform(readFileSync(file, 'utf8'), {
-        loader: 'ts',
-        format: 'esm',
-        target: 'node20',
-        sourcemap: 'external',
-        sourcefile: relative(dirname(target), file),
-        tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
-      })
-      mkdirSync(dirname(target), { recursive: true })
-      writeFileSync(target, `${steadyShapes(code)}//# sourceMappingURL=${target.split('/').at(-1)}.map\n`)
-      writeFileSync(`${target}.map`, map)
-    } catch (error) {
-      failed++
-      console.error(String(error))
-    }
-  }),
-)
+async function compile(source) {
+  const target = outputOf(source)
+  if (modifiedAt(target) >= Math.max(modifiedAt(source), scriptModifiedAt)) return
+  // The viewer runs in a browser.
+  const usesRealTime = source.startsWith('src/') && source !== realTimeSource && !source.includes('/viewer/')
+  const { code, map } = await transform(readFileSync(source, 'utf8'), {
+    loader: 'ts',
+    format: 'esm',
+    target: 'node20',
+    sourcemap: forPackage ? false : 'external',
+    sourcefile: relative(dirname(target), source),
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+    define: usesRealTime ? realTimeGlobals : {},
+  })
+  let text = steadyShapes(code)
+  if (usesRealTime && code.includes('__realTime.'))
+    text += `import { realTime as __realTime } from "./${relative(dirname(target), outputOf(realTimeSource))}";\n`
+  write(target, map ? `${text}//# sourceMappingURL=${basename(target)}.map\n` : text)
+  if (map) write(`${target}.map`, map)
+}
 
-if (failed) process.exit(1)
+/** A thread loads one bundle, with V8's cached code, several times faster than a hundred modules. */
+async function bundleProgram(source) {
+  const { codeFileOf, writeCode } = await import('./dist/src/kernel/thread/bundle.js')
+  const target = outputOf(source, '.cjs')
+  const isActor = dirname(source) === 'actors'
+  if (modifiedAt(target) >= newest && (!isActor || existsSync(codeFileOf(target)))) return
+  rmSync(codeFileOf(target), { force: true })
+  await build({
+    ...bundling,
+    entryPoints: [outputOf(source)],
+    outfile: target,
+    format: 'cjs',
+    define: { 'import.meta.url': 'bundleUrl' },
+    banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href" },
+    sourcemap: forPackage ? false : 'linked',
+  })
+  if (!isActor) return
+  write(target, asciiOnly(withoutImport(readFileSync(target, 'utf8'))))
+  writeCode(resolve(target))
+}
 
-// The pool's entry is loaded by piscina, by its exports' names and seldom: it stays as it is. What containers run is one file each too.
-const entries = [
+const commonJsDir = 'dist/src/commonjs'
+
+/** Jest's sandbox has no import(). There, this file loads itself again through Node's own loader. */
+const commonJsSupport = `const { join } = require('node:path')
+const { pathToFileURL } = require('node:url')
+const hostProcess = require('node:vm').runInThisContext('process')
+exports.moduleUrl = (path) => pathToFileURL(join(__dirname, path)).href
+exports.nativeImport = (specifier) => import(specifier)
+exports.importModule = (specifier) => hostProcess.getBuiltinModule('module').createRequire(__filename)(__filename).nativeImport(specifier)
+`
+
+/** Keeps each bundled module's own URL, and gives the bundled dependencies real timers too. */
+const commonJsPlugin = {
+  name: 'commonjs',
+  setup(bundler) {
+    bundler.onLoad({ filter: /\.js$/ }, async ({ path }) => {
+      const code = readFileSync(path, 'utf8')
+      if (path.startsWith(resolve('dist'))) {
+        const own = JSON.stringify(relative(commonJsDir, `dist${path.slice(resolve('dist').length).replaceAll('\\', '/')}`))
+        return { contents: code.replaceAll('import.meta.url', `moduleUrl(${own})`).replace(/\bawait import\((?!")/g, 'await importModule(') }
+      }
+      if (!Object.keys(realTimeGlobals).some((name) => code.includes(name))) return undefined
+      const banner = `"use strict"; const __realTime = require(${JSON.stringify(resolve(outputOf(realTimeSource)))}).realTime;`
+      return { contents: (await transform(code, { define: realTimeGlobals, banner })).code }
+    })
+  },
+}
+
+/**
+ * For loaders that cannot require an ES module, such as Jest's. Dependencies are bundled because some are ESM only. The entry points
+ * share chunks, so each class exists once. esbuild splits only ES modules, hence the second step.
+ */
+async function bundleCommonJs() {
+  const entries = entryPoints.filter(({ commonJs }) => commonJs).map(({ source }) => source)
+  if (entries.every((source) => modifiedAt(outputOf(source, '.cjs')) >= newest)) return
+  const { outputFiles } = await build({
+    ...bundling,
+    entryPoints: entries.map((source) => outputOf(source)),
+    entryNames: '[name]',
+    outdir: commonJsDir,
+    outExtension: { '.js': '.cjs' },
+    format: 'esm',
+    splitting: true,
+    write: false,
+    plugins: [commonJsPlugin],
+  })
+  rmSync(commonJsDir, { recursive: true, force: true })
+  write(join(commonJsDir, 'support.cjs'), commonJsSupport)
+  const banner = `"use strict"; const { moduleUrl, importModule } = require("./support.cjs");`
+  const convert = async ({ path, text }) =>
+    writeFileSync(path, (await transform(text, { format: 'cjs', supported: { 'dynamic-import': false }, banner })).code)
+  await Promise.all(outputFiles.map(convert))
+  for (const target of entries.map((source) => outputOf(source, '.cjs')))
+    write(target, `module.exports = require('./${relative(dirname(target), join(commonJsDir, basename(target)))}')\n`)
+}
+
+/** Writes the .d.ts files that the entry points reach, and .d.cts copies, which may not import ES module declarations. */
+async function writeDeclarations() {
+  const { default: ts } = await import('typescript')
+  const { options } = ts.convertCompilerOptionsFromJson(JSON.parse(readFileSync('tsconfig.json', 'utf8')).compilerOptions, '.')
+  const reached = new Set(entryPoints.map(({ source }) => source))
+  const program = ts.createProgram([...reached], { ...options, noCheck: true, emitDeclarationOnly: true })
+  const relativeImport = /((?:from |import[ (])['"])(\.[^'"]*)\.js(?=['"])/g
+  for (const source of reached) {
+    const { diagnostics } = program.emit(program.getSourceFile(source), (_, declarations) => {
+      const text = declarations.includes('Disposable') ? `/// <reference lib="esnext.disposable" />\n${declarations}` : declarations
+      write(outputOf(source, '.d.ts'), text)
+      write(outputOf(source, '.d.cts'), text.replace(relativeImport, '$1$2.cjs'))
+      for (const [, , path] of text.matchAll(relativeImport))
+        if (existsSync(join(dirname(source), `${path}.ts`))) reached.add(join(dirname(source), `${path}.ts`))
+    })
+    if (diagnostics.length > 0) throw new Error(ts.formatDiagnostics(diagnostics, ts.createCompilerHost(options)))
+  }
+}
+
+/** The text that `kubectl explain` prints is Kubernetes' own, so it comes from an installed package and is not kept in the sources. */
+async function writeDescriptions() {
+  const target = 'dist/src/api/generated/descriptions.json.gz'
+  if (!existsSync(target)) (await import('./test/generators/descriptions.mjs')).writeDescriptions(target)
+}
+
+function removeOrphans() {
+  const kept = new Set(sources.map((source) => outputOf(source)))
+  for (const file of ['dist/src', 'dist/actors', 'dist/test'].flatMap(filesIn))
+    if (/\.js(\.map)?$/.test(file) && !kept.has(file.replace(/\.map$/, ''))) rmSync(file)
+}
+
+/** Reports every failed step before it exits. */
+async function finish(steps) {
+  const failures = (await Promise.allSettled(steps)).filter(({ status }) => status === 'rejected')
+  for (const { reason } of failures) console.error(String(reason))
+  if (failures.length > 0) process.exit(1)
+}
+
+// Piscina loads actors/jobs.ts by its exports' names, so that one is not bundled.
+const programs = [
   ...sources.filter((file) => dirname(file) === 'actors' && file !== 'actors/jobs.ts'),
   'src/node/runtime/drivers/process/agnhost/main.ts',
   'src/kernel/thread/bundle-entry.ts',
 ]
-const { codeFileOf, writeCode } = await import('./dist/src/kernel/thread/bundle.js')
-const isActor = (file) => dirname(file) === 'actors'
-const newest = Math.max(...sources.filter((file) => !file.startsWith('test')).map((file) => statSync(file).mtimeMs))
-await Promise.all(
-  entries.map(async (file) => {
-    const target = join(out, file.replace(/\.ts$/, '.cjs'))
-    const module = join(out, file.replace(/\.ts$/, '.js'))
-    if (existsSync(target) && statSync(target).mtimeMs >= newest && (!isActor(file) || existsSync(codeFileOf(target)))) return
-    rmSync(codeFileOf(target), { force: true })
-    try {
-      await build({
-        entryPoints: [module],
-        outfile: target,
-        bundle: true,
-        platform: 'node',
-        format: 'cjs',
-        target: 'node20',
-        // Piscina finds its worker beside itself; msgpackr's addon is native, and no native code runs in actors.
-        external: ['piscina', 'msgpackr-extract'],
-        define: { 'import.meta.url': 'bundleUrl' },
-        banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href" },
-        sourcemap: 'linked',
-        logLevel: 'error',
-      })
-      if (isActor(file)) {
-        writeFileSync(target, asciiOnly(withoutImport(readFileSync(target, 'utf8'))))
-        writeCode(resolve(target))
-      }
-    } catch {
-      failed++
-    }
-  }),
-)
 
-// A file that is gone from the sources must not live on in dist/.
-const kept = new Set(sources.map((file) => join(out, file.replace(/\.ts$/, '.js'))))
-for (const dir of ['src', 'actors', 'test'].map((d) => join(out, d)).filter((d) => existsSync(d)))
-  for (const file of readdirSync(dir, { recursive: true }).map((f) => join(dir, f)))
-    if (file.endsWith('.js') && !kept.has(file)) {
-      rmSync(file)
-      rmSync(`${file}.map`, { force: true })
-    }
-
-// What `kubectl explain` prints: prose that is Kubernetes', taken from an installed package and not kept in the sources.
-const descriptions = join(out, 'src/api/generated/descriptions.json.gz')
-if (!existsSync(descriptions)) {
-  mkdirSync(dirname(descriptions), { recursive: true })
-  writeDescriptions(descriptions)
-}
-
-// For CommonJS: Node 20.19 and newer can require an ES module that awaits nothing at its top.
-for (const path of ['src/index', 'src/jobs/simulator']) {
-  const name = path.split('/').at(-1)
-  mkdirSync(join(out, dirname(path)), { recursive: true })
-  writeFileSync(join(out, `${path}.cjs`), `module.exports = require('./${name}.js')\n`)
-  writeFileSync(join(out, `${path}.d.cts`), `export * from './${name}.js'\n`)
-}
-
-process.exitCode = failed ? 1 : 0
+// A package build has no source maps, so a later development build cannot reuse it.
+const lastWasPackage = !existsSync('dist/test')
+if (has('--clean') || forPackage || lastWasPackage) rmSync('dist', { recursive: true, force: true })
+await finish(sources.map(compile))
+removeOrphans()
+await finish([...programs.map(bundleProgram), bundleCommonJs(), writeDescriptions(), ...(forPackage ? [writeDeclarations()] : [])])

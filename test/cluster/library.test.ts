@@ -190,7 +190,7 @@ t.test('a directory outlives its cluster', async (t) => {
 })
 
 t.test('CommonJS', async (t) => {
-  const required = createRequire(import.meta.url)('../../src/index.cjs') as Record<string, unknown>
+  const required = createRequire(import.meta.url)('troupe') as Record<string, unknown>
   t.equal(required['createCluster'], createCluster)
   t.equal(required['CodedError'], CodedError)
 })

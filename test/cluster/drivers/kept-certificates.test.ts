@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import t from 'tap'
 import { openDataDir } from '../../../src/cluster/drivers/data-dir.js'
 import { keptEtcdPki, keptFrontProxy, keptPki } from '../../../src/cluster/drivers/pki-folders.js'
+import { realTime } from '../../../src/kernel/thread/real-time.js'
 
 const request = { clusterName: 'test', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1', '::1'] }
 const leaves = ['etcd/client', 'etcd/server', 'front-proxy/client', 'pki/admin', 'pki/apiserver']
@@ -68,7 +69,7 @@ t.test('leaves are reissued 90 days before they expire, and an expired CA is ref
   const { start } = await prepare(t)
   const now = Date.now()
   let days = 5 * 365 - 91
-  t.capture(Date, 'now', () => now + days * 86_400_000)
+  t.capture(realTime, 'now', () => now + days * 86_400_000)
   t.same(await start(), [])
   days += 2
   t.same(await start(), pairsOf(...leaves))
