@@ -2,7 +2,9 @@
  * Schedules of CronJobs: five fields, a name like @daily, or @every with a duration (robfig/cron v3, standard form, which
  * upstream uses). What is wrong with one is api/validation/batch/cron-schedule.ts's to say; here it is taken to be right.
  */
+
 import { parseDuration } from '../../api/meta/duration.js'
+import { getOwn } from '../../base/records.js'
 
 export interface Schedule {
   /** The next time after `ms`, in milliseconds since the epoch; undefined when there is none in five years. */
@@ -37,7 +39,7 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   const zoned = /^(?:CRON_)?TZ=(\S*)\s+(.*)$/.exec(text)
   const [zone, expression] = zoned ? [zoned[1] || 'UTC', (zoned[2] ?? '').trim()] : [timeZone, text.trim()]
   if (expression.startsWith('@every ')) return every(parseDuration(expression.slice('@every '.length)) ?? 0)
-  const [minute, hour, day, month, weekday] = (descriptors[expression] ?? expression).split(/\s+/)
+  const [minute, hour, day, month, weekday] = (getOwn(descriptors, expression) ?? expression).split(/\s+/)
   const fields = {
     minute: fieldOf(minute, 0, 59),
     hour: fieldOf(hour, 0, 23),

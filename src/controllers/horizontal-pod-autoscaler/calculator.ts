@@ -2,9 +2,11 @@
  * From what pods use to how many there should be (pkg/controller/podautoscaler/replica_calculator.go). Pods that tell nothing, or
  * are only starting, are counted so that they make every change smaller, and never turn it round.
  */
+
 import { Quantity } from '../../api/meta/quantity.js'
 import type { Pod } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
+import { getOwn } from '../../base/records.js'
 import { parseTime } from '../../client/time.js'
 import { isPodReady, podCondition } from '../framework/pods.js'
 import type { AutoscalingSettings } from '../framework/settings.js'
@@ -116,16 +118,14 @@ export function requestsOf(pods: readonly Pod[], resource: string, only?: string
 }
 
 function requestOf({ metadata, spec }: Pod, resource: string, only: string | undefined): number {
-  const requestIn = (requests: Readonly<Record<string, string>> = {}) =>
-    Object.hasOwn(requests, resource) ? requests[resource] : undefined
   const milli = (text: string) => Number(Quantity.parse(text).milliValue())
-  const podLevel = requestIn(spec?.resources?.requests)
+  const podLevel = getOwn(spec?.resources?.requests, resource)
   if (podLevel !== undefined && only === undefined) return milli(podLevel)
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const counted = [...(spec?.containers ?? []), ...sidecars].filter(({ name }) => only === undefined || name === only)
   if (only !== undefined && counted.length === 0) throw new CodedError('NoRequest', `container ${only} not found in Pod ${metadata.name}`)
   return counted.reduce((sum, { name, resources }) => {
-    const request = requestIn(resources?.requests)
+    const request = getOwn(resources?.requests, resource)
     if (request === undefined)
       throw new CodedError('NoRequest', `missing request for ${resource} in container ${name} of Pod ${metadata.name}`)
     return sum + milli(request)

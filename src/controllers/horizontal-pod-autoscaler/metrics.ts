@@ -9,6 +9,7 @@ import { formatLabelQuery, labelSelectorQuery } from '../../api/meta/labels.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import type { CrossVersionObjectReference, MetricIdentifier } from '../../api/types/autoscaling-v2.js'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { getOwn } from '../../base/records.js'
 import type { Client } from '../../client/client.js'
 import { resourceType } from '../../client/resources.js'
 import { parseTime } from '../../client/time.js'
@@ -65,7 +66,7 @@ export async function resourceUsage(
   const usages: Usages = new Map()
   for (const { metadata, containers = [], timestamp, window } of items) {
     const counted = containers.filter(({ name }) => container === undefined || name === container)
-    const values = counted.map(({ usage }) => usage[resource])
+    const values = counted.map(({ usage }) => getOwn(usage, resource))
     if (values.length === 0 || values.includes(undefined)) continue
     const value = values.reduce((sum, one) => sum + milli(one ?? '0'), 0)
     usages.set(metadata.name, { value, at: parseTime(timestamp) ?? 0, windowMs: parseDuration(window ?? '') ?? windowMsDefault })

@@ -9,6 +9,7 @@ import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { boundByControllerAnnotation, classOfClaim, findVolume, selectedNodeAnnotation } from '../../api/volumes/matching.js'
 import { sleep } from '../../base/clock.js'
+import { getOwn } from '../../base/records.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { NodeView } from '../framework/node-info.js'
@@ -179,7 +180,7 @@ function canBeMade(handle: Handle, claim: PersistentVolumeClaim, { name, node }:
   const chosen = claim.metadata.annotations?.[selectedNodeAnnotation]
   if (!provisioner || provisioner === 'kubernetes.io/no-provisioner' || (chosen && chosen !== name)) return false
   const fits = allowedTopologies.map(({ matchLabelExpressions = [] }) =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata.labels?.[key] ?? '')),
+    matchLabelExpressions.every(({ key, values }) => values.includes(getOwn(node.metadata.labels, key) ?? '')),
   )
   return fits.length === 0 || fits.includes(true)
 }

@@ -10,7 +10,7 @@ import type { Scenario } from './scenario.js'
 
 const tasks = [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks]
 
-/** Serves the optional APIs, which starts their controllers. */
+/** Turns on the optional APIs and node IPAM, so that their controllers run. */
 function components(): ComponentSettings {
   const ca = authority()
   return {
@@ -22,6 +22,7 @@ function components(): ComponentSettings {
     controllersOff: [],
     controllerSettings: { rootCa: ca.certificate, legacyTokenUnusedMs: 1000 },
     signing: { all: ca },
+    podRanges: { allocate: true, clusterCidr: undefined, maskSize: undefined },
     workers: {},
     scheduler: {},
     kubelet: {},

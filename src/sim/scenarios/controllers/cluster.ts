@@ -23,6 +23,7 @@ async function nodeOutOfService(user: User): Promise<void> {
     spec?.taints?.some(({ key }) => key.endsWith('/unschedulable')),
   )
   await user.expect(api.nodes, 'broken', 'has a TTL', ({ metadata }) => metadata.annotations?.['node.alpha.kubernetes.io/ttl'])
+  await user.expect(api.nodes, 'broken', 'has a pod CIDR', ({ spec }) => spec?.podCIDR)
   await user.expectGone(api.pods, 'stranded')
   await user.delete(api.nodes, 'broken')
 }
