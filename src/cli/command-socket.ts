@@ -72,14 +72,16 @@ export async function serveCommands(
         .end(JSON.stringify({ code, message: messageOf(error) }))
     })
   })
-  await rm(path, { force: true })
+  // A named pipe is not a file. By default only its creator and administrators can write to it.
+  const isFile = process.platform !== 'win32'
+  if (isFile) await rm(path, { force: true })
   await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve))
-  await chmod(path, 0o600)
+  if (isFile) await chmod(path, 0o600)
   return {
     async close() {
       server.closeAllConnections()
       await new Promise((resolve) => server.close(resolve))
-      await rm(path, { force: true })
+      if (isFile) await rm(path, { force: true })
     },
   }
 }

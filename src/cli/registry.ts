@@ -2,6 +2,7 @@
  * Which clusters of this user run, by name: one small file each, so that every other command finds the process that
  * runs it. A file whose process is gone counts for nothing.
  */
+import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
@@ -35,6 +36,8 @@ export function defaultDataDir(name: string): string {
 
 /** A path for a cluster's command socket, short enough for a unix socket whatever the home directory. */
 export async function commandSocket(name: string): Promise<string> {
+  // All users share the namespace of pipes, so the name must be unpredictable.
+  if (process.platform === 'win32') return `\\\\.\\pipe\\troupe-${name}-${randomUUID()}`
   const dir = join(tmpdir(), `troupe-${userInfo().uid}`)
   await mkdir(dir, { recursive: true, mode: 0o700 })
   return join(dir, `${name}-${process.pid}.sock`)

@@ -1,7 +1,9 @@
 /** createCluster(). The calling thread holds the supervisor and the actor directory, and loads no component. */
 import { CodedError, messageOf } from '../base/errors.js'
+import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { describeActors } from './actor-info.js'
 import { readArgumentFile } from './drivers/argument-files.js'
+import { checkOptions } from './drivers/check-options.js'
 import { chooseRuntime } from './drivers/runtime.js'
 import { Lifecycle, type Started } from './lifecycle.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './options.js'
@@ -13,6 +15,8 @@ import type { Cluster, Progress } from './types.js'
  * `onProgress` is called for each step of the start.
  */
 export async function createCluster(options: ClusterOptions = {}, onProgress: (progress: Progress) => void = () => {}): Promise<Cluster> {
+  checkOptions(options)
+  requireRealTimers()
   const runtime = await chooseRuntime(options)
   const settings = await withArguments(resolveOptions({ ...options, runtime: runtime.name }), options)
   const lifecycle = new Lifecycle(settings, runtime, options, onProgress)

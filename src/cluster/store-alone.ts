@@ -8,6 +8,8 @@ import { createRandom } from '../base/random.js'
 import { createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
+import { requireRealTimers } from '../kernel/thread/real-time.js'
+import { checkOptions } from './drivers/check-options.js'
 import { type DataDir, openDataDir } from './drivers/data-dir.js'
 import { openEtcd } from './drivers/etcd.js'
 import { untilAnswers } from './drivers/external-etcd.js'
@@ -18,11 +20,10 @@ import type { EtcdAccess } from './pki.js'
 import { storeOf } from './store-identity.js'
 import { replicaNames, storeTree } from './topology.js'
 
+const optionNames = ['name', 'replicas', 'host', 'etcdPort', 'dataDir', 'raftProfile', 'hangMs', 'seed', 'signal', 'onLog'] as const
+
 /** Each as in ClusterOptions; `etcdPort` is 0 by default. */
-export type StoreOptions = Pick<
-  ClusterOptions,
-  'name' | 'replicas' | 'host' | 'etcdPort' | 'dataDir' | 'raftProfile' | 'hangMs' | 'seed' | 'signal' | 'onLog'
->
+export type StoreOptions = Pick<ClusterOptions, (typeof optionNames)[number]>
 
 /** A running store. */
 export interface Store extends AsyncDisposable {
@@ -39,6 +40,8 @@ const startTimeoutMs = 60_000
 
 /** Starts a store; resolves when every replica responds. Rejects with a CodedError (ClusterErrorCode), having cleaned up. */
 export async function createStore(options: StoreOptions = {}): Promise<Store> {
+  checkOptions(options, optionNames)
+  requireRealTimers()
   const { signal } = options
   const run = new StoreRun()
   try {

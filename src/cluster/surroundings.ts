@@ -1,4 +1,5 @@
 /** Prepares what the actors need before any of them starts: certificates, ports, socket paths and the kubeconfig. */
+import { CodedError } from '../base/errors.js'
 import { randomSeed } from '../kernel/thread/platform.js'
 import { servingPairIn } from './drivers/argument-files.js'
 import { type DataDir, writeWhole } from './drivers/data-dir.js'
@@ -26,6 +27,8 @@ export interface Prepared {
 type Warn = (message: string) => void
 
 export async function prepare(settings: ClusterSettings, options: ClusterOptions, dataDir: DataDir, warn: Warn): Promise<Prepared> {
+  if (process.platform === 'win32' && hasContainers(settings))
+    throw new CodedError('RuntimeUnavailable', 'Cannot run containers on Windows. Use the sim runtime, a cluster with 0 nodes, or WSL 2.')
   const { name, host } = settings
   const [pki, port] = await Promise.all([loadPki(settings, dataDir, warn), choosePort(settings, dataDir)])
   const morePorts = await probePorts(host, settings.port === 0 ? 0 : settings.port + 1, settings.apiServers - 1)

@@ -47,17 +47,50 @@ function withoutTimestamps(tags: readonly unknown[]): never[] {
 }
 
 /** The first document of the text; null when there is none. Throws YamlError. */
-export function parseYaml(text: string): YamlDocument {
-  const [document] = compose(text, true)
-  return document ? read(document, new LineIndex(text)) : { value: null, strict: [] }
+export function parseYaml(source: string): YamlDocument {
+  return withWhitespaceHints(source, (text, lines) => {
+    const [document] = compose(text, true)
+    return document ? read(document, lines) : { value: null, strict: [] }
+  })
 }
 
-/** Every document of the text, without the empty ones. Throws YamlError. */
-export function parseYamlDocuments(text: string): YamlDocument[] {
+/** Every document of a user's file, without the empty ones. Throws YamlError, also for a non-breaking space in place of a space. */
+export function parseYamlDocuments(source: string): YamlDocument[] {
+  return withWhitespaceHints(source, (text, lines) =>
+    compose(text, false).flatMap((document) => {
+      const parsed = read(document, lines)
+      rejectNonBreakingSpaces(document, lines)
+      return parsed.value === null ? [] : [parsed]
+    }),
+  )
+}
+
+/** Reads a lone CR as a line end, as go-yaml does, and adds to a syntax error what an editor does not show. */
+function withWhitespaceHints<T>(source: string, parse: (text: string, lines: LineIndex) => T): T {
+  const text = source.replace(/\r(?!\n)/g, '\n')
   const lines = new LineIndex(text)
-  return compose(text, false)
-    .map((document) => read(document, lines))
-    .filter(({ value }) => value !== null)
+  try {
+    return parse(text, lines)
+  } catch (error) {
+    if (!(error instanceof YamlError)) throw error
+    const at = error.message.includes(nonBreakingSpace) ? -1 : text.indexOf('\u00a0')
+    const space = at < 0 ? '' : `; line ${lines.of(at)} contains ${nonBreakingSpace}`
+    throw new YamlError(`${error.message}${space}${text === source ? '' : '; the text has CR line ends, each counted as a line'}`)
+  }
+}
+
+const nonBreakingSpace = 'a non-breaking space (U+00A0)'
+
+/** As indentation, after `-` or `key:`, or after a single word, one is valid YAML but silently becomes part of a key or value. */
+function rejectNonBreakingSpaces(document: Document.Parsed, lines: LineIndex): void {
+  visit(document, {
+    Scalar(_, { type, source = '', range }) {
+      if (type === 'PLAIN' && /^(-?\u00a0|[\w./-]+(:\u00a0|\u00a0+($|#)))/.test(source))
+        throw new YamlError(
+          `yaml: line ${lines.of(range?.[0] ?? 0)}: found ${nonBreakingSpace}; replace it with a space, or quote the text`,
+        )
+    },
+  })
 }
 
 /** The documents of a text; with `some` at least an empty one. Throws YamlError for one that is nested too deep. */

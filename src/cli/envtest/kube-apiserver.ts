@@ -18,9 +18,9 @@ export async function runApiServer(args: readonly string[], { controllers, nodes
   if (!servers) throw new CodedError('InvalidOption', '--etcd-servers is required')
   const dataDir = await launcherDataDir(servers)
   const etcd = { endpoints: servers.split(','), ...(ca && { ca }), ...(certificate && { certificate }), ...(key && { key }) }
-  // envtest enables only RBAC, which grants kubelets nothing.
+  // envtest enables only RBAC. Troupe also requires the Node authorizer, which affects only kubelets.
   const modes = flags['authorization-mode']
-  if (nodes > 0 && modes && !modes.split(',').includes('Node')) flags['authorization-mode'] = `Node,${modes}`
+  if (modes && !modes.split(',').includes('Node')) flags['authorization-mode'] = `Node,${modes}`
   const cluster = await createCluster({
     name: 'envtest',
     runtime: 'sim',

@@ -2,7 +2,7 @@
 import type { FrontProxySettings, JwtAuthenticator, TokenWebhookSettings } from '../../apiserver/authn/protocol.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import { type AuthenticationConfiguration, readAuthenticationConfiguration } from './authentication-configuration.js'
-import { checkPem, readRemote, readTokenFile } from './credential-files.js'
+import { checkPem, readKeyBlocks, readRemote, readTokenFile } from './credential-files.js'
 import type { ReadFile } from './document.js'
 import { type KubeApiServerValues, standardIssuer } from './kube-apiserver.js'
 import { refuse } from './parse.js'
@@ -44,8 +44,8 @@ export function authenticationSettings(values: KubeApiServerValues, read: ReadFi
   if ((certificate === undefined) !== (key === undefined))
     refuse('proxy-client-cert-file', `${flagOf('proxy-client-cert-file')} and --proxy-client-key-file must be given together`)
   const webhook = tokenWebhook(values, read)
-  const keys = values['service-account-key-file']?.map((path) =>
-    checkPem(flagOf('service-account-key-file'), path, read(flagOf('service-account-key-file'), path), 'KEY'),
+  const keys = values['service-account-key-file']?.flatMap((path) =>
+    readKeyBlocks(flagOf('service-account-key-file'), path, read(flagOf('service-account-key-file'), path)),
   )
   const everybodyMay = values['authorization-mode']?.includes('AlwaysAllow')
   if (values['anonymous-auth'] === true && everybodyMay)

@@ -80,3 +80,8 @@ export function checkPem(flag: string, path: string, text: string, label: 'CERTI
     details: { path },
   })
 }
+
+/** Every key and certificate in a PEM file. Throws code 'FileUnusable' if there is none. */
+export function readKeyBlocks(flag: string, path: string, text: string): string[] {
+  return text.match(/-----BEGIN (CERTIFICATE|[A-Z ]+ KEY)-----[^-]+-----END \1-----\n?/g) ?? [checkPem(flag, path, text, 'KEY')]
+}

@@ -2,7 +2,7 @@
  * Configuration files, read strictly: a field that there is not, a value of another form and a kind of another name are
  * errors that say where they are.
  */
-import { parseYaml } from '../../api/codec/yaml.js'
+import { parseYamlDocuments } from '../../api/codec/yaml.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 
 /** Reads a file that a flag names. Throws code 'FileUnusable'. */
@@ -35,7 +35,7 @@ export class Place {
 
 export type Fields = Readonly<Record<string, unknown>>
 
-/** The one document of a file, with its apiVersion and kind when it must have them. */
+/** The one document of a file, with its apiVersion and kind when it must have them. An empty file has no fields. */
 export function readDocument(
   file: string,
   text: string,
@@ -44,7 +44,9 @@ export function readDocument(
   const place = new Place(file)
   let value: unknown
   try {
-    const document = parseYaml(text)
+    const [document = { value: {}, strict: [] }, second] = parseYamlDocuments(text)
+    // Upstream's components read only the first document of their files.
+    if (second && !header) place.fail('it contains several YAML documents; merge them into one')
     if (document.strict.length > 0) place.fail(document.strict.join(', '))
     value = document.value
   } catch (error) {

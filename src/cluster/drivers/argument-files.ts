@@ -11,7 +11,9 @@ export function readArgumentFile(flag: string, path: string): string {
   try {
     const bytes = readFileSync(path)
     if (bytes.length > filesMaxBytes) throw new Error(`it is larger than ${filesMaxBytes >> 20} MiB`)
-    return bytes.toString('utf8')
+    // Windows PowerShell's `>` writes UTF-16. TextDecoder drops the byte order mark.
+    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
+    return new TextDecoder(encoding).decode(bytes)
   } catch (cause) {
     const why =
       (cause as NodeJS.ErrnoException).code === 'ENOENT' ? 'there is no such file' : cause instanceof Error ? cause.message : String(cause)

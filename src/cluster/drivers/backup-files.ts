@@ -2,6 +2,7 @@
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { syncDirectory } from '../../kernel/drivers/sync-directory.js'
 
 /** Writes a file, 0600; returns its bytes. Throws code 'FileUnusable'. What the chunks throw is thrown. */
 export async function writeSnapshot(path: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
@@ -25,8 +26,7 @@ export async function writeSnapshot(path: string, chunks: AsyncIterable<Uint8Arr
   }
   await usable(file.close())
   await usable(rename(aside, path))
-  const directory = await usable(open(dirname(path), 'r'))
-  await usable(directory.sync().finally(() => directory.close()))
+  await usable(syncDirectory(dirname(path)))
   return bytes
 }
 

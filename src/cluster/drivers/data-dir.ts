@@ -7,15 +7,17 @@
  *   kubeconfig      for the administrator, 0600
  *   store-N/        one replica's log and snapshots
  *   nodes/<name>/   volumes and logs of one node
+ *   temporary.json  only in a temporary directory: its owner, so that it can be removed after a kill
  *   version         format of all this: 1
  */
 
-import { readFileSync } from 'node:fs'
-import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename, rm, unlink, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { isAlive, startOf } from './process-identity.js'
+import { markPermanent, markTemporary, sweepTemporaryDirs } from './temporary-dirs.js'
 
 export interface DataDir {
   readonly path: string
@@ -43,6 +45,7 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
     await checkContents(dir)
     await lock(dir)
     await writeWhole(join(dir, 'version'), `${formatVersion}\n`)
+    await (ephemeral ? markTemporary(dir) : markPermanent(dir))
   } catch (error) {
     if (error instanceof CodedError) throw error
     throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dir}": ${messageOf(error)}`, {
@@ -50,6 +53,7 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
       details: { path: dir },
     })
   }
+  const sweeping = ephemeral ? sweepTemporaryDirs(tmpdir()) : undefined
   const statePath = join(dir, 'state.json')
   return {
     path: dir,
@@ -65,6 +69,7 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
     },
     writeState: (state) => writeWhole(statePath, `${JSON.stringify(state)}\n`),
     async release() {
+      await sweeping
       if (ephemeral) await removeTree(dir)
       else await unlink(join(dir, 'lock')).catch(() => {})
     },
@@ -102,26 +107,6 @@ async function checkContents(dir: string): Promise<void> {
         details: { path: dir },
       },
     )
-}
-
-/** A process as the lock names it: its pid may be another's after a reboot, its start time is not. */
-function startOf(pid: number): string {
-  try {
-    // Field 22 of stat, counted behind the command's closing bracket, which may hold anything.
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? ''
-  } catch {
-    return ''
-  }
-}
-
-function isAlive(pid: number, start: string): boolean {
-  try {
-    process.kill(pid, 0)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false
-  }
-  return start === '' || startOf(pid) === start
 }
 
 /** One cluster of this process may not take another's directory either, though both have one pid. */

@@ -6,6 +6,7 @@ import { constants } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { syncDirectory } from '../../kernel/drivers/sync-directory.js'
 import type { Disk, DiskFile } from '../disk.js'
 
 /** Opens a directory as a Disk; makes it, readable by its owner only, when it is not there. */
@@ -147,15 +148,6 @@ async function readPart(path: string, offset: number, length: number | undefined
       at += bytesRead
     }
     return bytes.subarray(0, at)
-  } finally {
-    await handle.close()
-  }
-}
-
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r')
-  try {
-    await handle.sync()
   } finally {
     await handle.close()
   }

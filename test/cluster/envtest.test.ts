@@ -1,0 +1,138 @@
+/** Drives the launchers of `troupe envtest` with the files, flags, health checks and signals of controller-runtime's envtest. */
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { createPki } from '../../src/cluster/drivers/pki.js'
+import { probePort } from '../../src/cluster/drivers/port.js'
+import { renderKubeconfig } from '../../src/cluster/kubeconfig.js'
+import { apiOf, until } from '../support/cluster.js'
+import { noTool, realEtcd } from '../support/real-etcd.js'
+import { troupe } from '../support/troupe.js'
+
+const scratch = mkdtempSync(join(tmpdir(), "troupe envtest's-"))
+t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
+const envtest = (...args) => troupe(['envtest', ...args], { XDG_CACHE_HOME: scratch })
+const assets = (await envtest()).stdout.trim()
+
+const [serving, clients, signer] = ['serving', 'clients', 'signer'].map((clusterName) =>
+  createPki({ clusterName, dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] }),
+)
+for (const [name, pem] of Object.entries({
+  'apiserver.crt': serving.serverCertificate,
+  'apiserver.key': serving.serverKey,
+  'client-cert-auth-ca.crt': clients.caCertificate,
+  'sa-signer.crt': signer.caCertificate,
+  'sa-signer.key': signer.caKey,
+}))
+  writeFileSync(join(scratch, name), pem)
+
+const argsOf = (flags) => Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
+const isHealthy = (response) =>
+  response.then(
+    ({ status }) => status === 200,
+    () => false,
+  )
+
+async function start(t, program, args, checkHealth) {
+  const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'pipe'] })
+  let stderr = ''
+  child.stderr.on('data', (text) => (stderr += text))
+  const closed = once(child, 'close')
+  const stop = async (signal = 'SIGTERM') => {
+    child.kill(signal)
+    return (await closed)[0]
+  }
+  t.teardown(() => stop())
+  await until(`${program} is healthy`, () => child.exitCode !== null || isHealthy(checkHealth()))
+  if (child.exitCode !== null) throw new Error(stderr)
+  return stop
+}
+
+async function startEtcd(t, ...wrapper) {
+  const url = `http://127.0.0.1:${await probePort('127.0.0.1', 0)}`
+  const flags = { 'advertise-client-urls': url, 'listen-client-urls': url, 'listen-peer-urls': 'http://localhost:0' }
+  const [program, ...args] = [...wrapper, join(assets, 'etcd'), ...argsOf(flags), '--data-dir', mkdtempSync(join(scratch, 'data-'))]
+  return { url, stop: await start(t, program, args, () => fetch(`${url}/health`)) }
+}
+
+async function startApiServer(t, directory, etcdUrl) {
+  const port = await probePort('127.0.0.1', 0)
+  const server = `https://127.0.0.1:${port}`
+  const api = apiOf(renderKubeconfig({ name: 'envtest', server, pki: { ...clients, caCertificate: serving.caCertificate } }))
+  t.teardown(() => api.close())
+  const args = argsOf({
+    'allow-privileged': true,
+    'authorization-mode': 'RBAC',
+    'bind-address': '127.0.0.1',
+    'cert-dir': scratch,
+    'client-ca-file': join(scratch, 'client-cert-auth-ca.crt'),
+    'disable-admission-plugins': 'ServiceAccount',
+    'etcd-servers': etcdUrl,
+    'secure-port': port,
+    'service-account-issuer': `${server}/`,
+    'service-account-key-file': join(scratch, 'sa-signer.crt'),
+    'service-account-signing-key-file': join(scratch, 'sa-signer.key'),
+    'service-cluster-ip-range': '10.0.0.0/24',
+  })
+  const stop = await start(t, join(directory, 'kube-apiserver'), args, () => api.request('GET', '/healthz'))
+  await until('the default namespace exists', () => isHealthy(api.request('GET', '/api/v1/namespaces/default')))
+  return { api, stop }
+}
+
+const deployments = '/apis/apps/v1/namespaces/default/deployments'
+const labels = { app: 'web' }
+const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+const web = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } }
+
+t.test('the default is an API server alone; its data outlives it, and --nodes runs workloads', async (t) => {
+  for (const name of ['etcd', 'kube-apiserver'])
+    t.notMatch(String(execFileSync(join(assets, name), ['--help'])), /--insecure-port|--unsafe-no-fsync/)
+  const etcd = await startEtcd(t)
+  const alone = await startApiServer(t, assets, etcd.url)
+  t.equal((await alone.api.request('POST', deployments, web)).status, 201)
+  const service = await until(
+    'the kubernetes Service exists',
+    async () => (await alone.api.request('GET', '/api/v1/services')).body.items[0],
+  )
+  t.equal(service.spec.clusterIP, '10.0.0.1')
+  for (const resource of ['nodes', 'serviceaccounts', 'pods'])
+    t.same((await alone.api.request('GET', `/api/v1/${resource}`)).body.items, [])
+  t.equal(await alone.stop(), 0)
+
+  const { path, ...extras } = JSON.parse((await envtest('--nodes', '1', '--json')).stdout)
+  t.same(extras, { controllers: true, nodes: 1 })
+  const whole = await startApiServer(t, path, etcd.url)
+  await until('the Deployment is ready', async () => (await whole.api.request('GET', `${deployments}/web`)).body.status.readyReplicas === 1)
+  t.same([await whole.stop(), await etcd.stop()], [0, 0])
+})
+
+t.test('a real etcd can replace the launcher', { skip: noTool('etcd') }, async (t) => {
+  const etcd = await realEtcd()
+  t.teardown(() => etcd.stop())
+  const { api, stop } = await startApiServer(t, assets, `http://${etcd.endpoint}`)
+  await api.request('POST', deployments, web)
+  const body = JSON.stringify({ key: btoa('/registry/deployments/default/web') })
+  t.match(await (await fetch(`http://${etcd.endpoint}/v3/kv/range`, { method: 'POST', body })).json(), { count: '1' })
+  await stop()
+})
+
+t.test('a launcher exits when its parent is killed', async (t) => {
+  const { url, stop } = await startEtcd(t, 'sh', '-c', '"$@" & wait', 'sh')
+  await stop('SIGKILL')
+  t.notOk(await isHealthy(fetch(`${url}/health`)))
+})
+
+t.test('bad input is reported', async (t) => {
+  const launch = (name, ...args) => spawnSync(join(assets, name), args, { encoding: 'utf8' })
+  const { url } = await startEtcd(t)
+  t.match(launch('etcd', '--max-request-bytes=1'), { status: 2, stderr: /--max-request-bytes=1 is not supported/ })
+  t.match(launch('kube-apiserver', `--etcd-servers=${url}`, '--secure-prot=1'), { status: 2, stderr: /did you mean --secure-port/ })
+  t.match(await envtest('--nodes', '99999'), { code: 2, stderr: /nodes is 99999/ })
+  const dir = mkdtempSync(join(scratch, 'bin-'))
+  writeFileSync(join(dir, 'kube-apiserver'), 'a real binary')
+  t.match(await envtest('--dir', dir), { code: 8, stderr: /not written by Troupe/ })
+  t.same([readdirSync(dir), readFileSync(join(dir, 'kube-apiserver'), 'utf8')], [['kube-apiserver'], 'a real binary'])
+})
