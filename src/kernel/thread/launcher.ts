@@ -1,7 +1,6 @@
 /**
- * Who may load its modules now. Loading is pure computation: two dozen threads that load at once on a few cores only make
- * all of them late, the first as late as the last. So one core is left to those who run already, on each other core one
- * thread loads, and they take turns as they were asked for: what everybody waits for (the store, the API) is asked for first.
+ * Limits how many threads load their code at once: one per core, in the order requested. Loading is pure computation, so more would
+ * only delay the store and the API server, which are requested first and which every other actor waits for.
  */
 import { availableParallelism } from 'node:os'
 
@@ -10,7 +9,7 @@ export interface Launcher {
   ask(launch: (loaded: () => void) => void): void
 }
 
-export function createLauncher(atOnce = Math.max(1, availableParallelism() - 1)): Launcher {
+export function createLauncher(atOnce = availableParallelism()): Launcher {
   const waiting: ((loaded: () => void) => void)[] = []
   let loading = 0
   const next = (): void => {
