@@ -16,7 +16,7 @@ const bodyBytesMax = limits.messageBytesMax - 2 * 1024 * 1024
 export async function answerCall(pipeline: Pipeline, request: ApiRequest, received: Received): Promise<ApiResponse> {
   const reply = await pipeline.serveAs(userOfSender(received.from), incomingOf(request, received))
   if (reply.type === 'stream' || reply.type === 'whole') {
-    const body = reply.type === 'whole' ? bytesOf(reply.body) : await collect(reply.chunks)
+    const body = reply.type === 'whole' ? bytesOf(reply.body) : await collect(asConnection(reply.chunks))
     if (body && body.length <= bodyBytesMax) return { status: reply.status, headers: flat(reply.headers), body }
     // A deletecollection cannot be repeated as a stream, and may return a Status instead of the deleted objects.
     if (request.method === 'DELETE' && reply.status === 200)
@@ -42,7 +42,7 @@ export async function answerStream(
       return sendBytes(stream, bytesOf(reply.body))
     case 'stream':
       await stream.send({ head: { status: reply.status, headers: flat(reply.headers) } })
-      for await (const chunk of reply.chunks) await sendBytes(stream, bytesOf(chunk))
+      for await (const chunk of asConnection(reply.chunks)) await sendBytes(stream, bytesOf(chunk))
       return
     case 'cut':
       throw connectionBroken()
@@ -51,6 +51,15 @@ export async function answerStream(
       return stream.send({ head: { status: 400, headers: {} } })
     default:
       return unreachable(reply)
+  }
+}
+
+/** As over HTTPS, a body that fails midway, such as an extension server's, breaks only this request. An uncoded error would crash the actor. */
+async function* asConnection<T>(chunks: AsyncIterable<T>): AsyncGenerator<T> {
+  try {
+    yield* chunks
+  } catch {
+    throw connectionBroken()
   }
 }
 
