@@ -7,6 +7,7 @@
 import { Quantity } from '../../api/meta/quantity.js'
 import type { ConfigMap, Container, EnvVarSource, FileKeySelector, Pod, Secret, Service } from '../../api/types/core-v1.js'
 import { messageOf } from '../../base/errors.js'
+import { getOwn } from '../../base/records.js'
 import { envFileValue } from './env-file.js'
 
 export interface EnvironmentSources {
@@ -81,7 +82,7 @@ async function referenceValue(source: EnvVarSource, container: Container, source
   if (configMapKeyRef) {
     const found = await sources.configMap(configMapKeyRef.name ?? '')
     if (!found) return optional(configMapKeyRef.optional, `configmap "${configMapKeyRef.name}" not found`)
-    const value = entryOf(found.data, configMapKeyRef.key)
+    const value = getOwn(found.data, configMapKeyRef.key)
     return (
       value ??
       optional(configMapKeyRef.optional, `couldn't find key ${configMapKeyRef.key} in ConfigMap ${namespace}/${configMapKeyRef.name}`)
@@ -90,7 +91,7 @@ async function referenceValue(source: EnvVarSource, container: Container, source
   if (secretKeyRef) {
     const found = await sources.secret(secretKeyRef.name ?? '')
     if (!found) return optional(secretKeyRef.optional, `secret "${secretKeyRef.name}" not found`)
-    const value = entryOf(found.data, secretKeyRef.key)
+    const value = getOwn(found.data, secretKeyRef.key)
     return value === undefined
       ? optional(secretKeyRef.optional, `couldn't find key ${secretKeyRef.key} in Secret ${namespace}/${secretKeyRef.name}`)
       : decodeText(value)
@@ -109,11 +110,6 @@ async function fileValue(selector: FileKeySelector, { volumeFile }: EnvironmentS
   return value || optional(selector.optional, `environment variable key "${key}" not found in file "${path}"`)
 }
 
-/** Users choose these keys, and may choose `constructor`. */
-function entryOf(map: Readonly<Record<string, string>> | undefined, key: string): string | undefined {
-  return map && Object.hasOwn(map, key) ? map[key] : undefined
-}
-
 function optional(isOptional: boolean | undefined, message: string): undefined {
   if (!isOptional) throw new ConfigError(message)
   return undefined
@@ -123,7 +119,7 @@ function optional(isOptional: boolean | undefined, message: string): undefined {
 export function fieldValue(path: string, { pod, podIp, hostIp }: Pick<EnvironmentSources, 'pod' | 'podIp' | 'hostIp'>): string {
   const { metadata, spec } = pod
   const keyed = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path)
-  if (keyed) return entryOf(metadata[keyed[1] as 'labels' | 'annotations'], keyed[2] ?? '') ?? ''
+  if (keyed) return getOwn(metadata[keyed[1] as 'labels' | 'annotations'], keyed[2] ?? '') ?? ''
   switch (path) {
     case 'metadata.name':
       return metadata.name

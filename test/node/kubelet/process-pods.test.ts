@@ -124,7 +124,7 @@ t.test('a pod runs as a process, is ready, logs, and goes without a trace', asyn
       !existsSync(join(config.directory, 'logs', `default_web_${found.metadata.uid}`)),
   )
   await until('events', () => eventsOf('web').length >= 4)
-  t.match(eventsOf('web').join('\n'), /Pulled: .*\nCreated: .*\nStarted: .*\nKilling: Stopping container main/)
+  t.match(eventsOf('web').join('\n'), /Pulled: .*\nStandInImage: .*\nCreated: .*\nStarted: .*\nKilling: Stopping container main/)
 })
 
 t.test('a job-like pod succeeds, a failing one fails with its message', async (t) => {

@@ -1,7 +1,9 @@
 /** The Prober port on sockets: HTTP, TCP and gRPC checks. Node's HTTP modules are loaded on first use, to keep the kubelet's start short. */
+
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { isIP, type Socket } from 'node:net'
+import { put } from '../../../base/records.js'
 import { relayedSocket } from '../../../kernel/drivers/relayed-socket.js'
 import { type Dial, dialHost } from '../../network/drivers/dial.js'
 import type { Address } from '../../network/protocol.js'
@@ -78,7 +80,7 @@ async function get(connect: Connect, { scheme, host, port, path, headers: custom
   const { request } = await import('node:http')
   const tls = scheme === 'https' ? await import('node:tls') : undefined
   const headers: Record<string, string> = { host: `${host}:${port}`, 'user-agent': userAgent, accept: '*/*', connection: 'close' }
-  for (const { name, value } of custom) headers[name.toLowerCase()] = value
+  for (const { name, value } of custom) put(headers, name.toLowerCase(), value)
   const socket = await connect({ host, port })
   const createConnection = () => tls?.connect({ socket, rejectUnauthorized: false, ...(isIP(host) ? {} : { servername: host }) }) ?? socket
   const sent = request({ path: path.replace(/[^!-~]+/g, encodeURI), headers, createConnection }).on('error', () => {})

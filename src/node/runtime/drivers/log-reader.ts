@@ -19,12 +19,15 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
   }
   await openNow()
   try {
-    if (file && tailLines !== undefined) position = await startOfTail(file, tailLines)
+    const size = file ? (await file.stat()).size : 0
+    if (file && tailLines !== undefined) position = await startOfTail(file, size, tailLines)
+    // Without `follow`, lines written during the read are left out: a tail of one line is one line.
+    const end = follow ? Number.POSITIVE_INFINITY : size
     const buffer = Buffer.alloc(chunkBytes)
     while (!signal.aborted) {
       const over = finished()
       let read = 0
-      while (file && (read = (await file.read(buffer, 0, chunkBytes, position)).bytesRead) > 0) {
+      while (file && (read = (await file.read(buffer, 0, Math.min(chunkBytes, end - position), position)).bytesRead) > 0) {
         position += read
         yield new Uint8Array(buffer.subarray(0, read))
         if (signal.aborted) return
@@ -48,8 +51,7 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
 }
 
 /** The position of the first of the last `lines` lines. */
-async function startOfTail(file: FileHandle, lines: number): Promise<number> {
-  const { size } = await file.stat()
+async function startOfTail(file: FileHandle, size: number, lines: number): Promise<number> {
   if (lines <= 0) return size
   const buffer = Buffer.alloc(chunkBytes)
   let found = 0
