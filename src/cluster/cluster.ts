@@ -4,9 +4,11 @@ import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { describeActors } from './actor-info.js'
 import { readArgumentFile } from './drivers/argument-files.js'
 import { checkOptions } from './drivers/check-options.js'
+import { readManifests } from './drivers/manifests.js'
 import { chooseRuntime } from './drivers/runtime.js'
 import { Lifecycle, type Started } from './lifecycle.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './options.js'
+import type { TestApi } from './testing/types.js'
 import { controllerNames } from './topology.js'
 import type { Cluster, Progress } from './types.js'
 
@@ -19,12 +21,15 @@ export async function createCluster(options: ClusterOptions = {}, onProgress: (p
   requireRealTimers()
   const runtime = await chooseRuntime(options)
   const settings = await withArguments(resolveOptions({ ...options, runtime: runtime.name }), options)
+  const manifests = await readManifests(options.manifests ?? [])
   const lifecycle = new Lifecycle(settings, runtime, options, onProgress)
   const { signal } = options
   try {
     signal?.throwIfAborted()
     signal?.addEventListener('abort', () => void lifecycle.stop(), { once: true })
-    return clusterOf(lifecycle, await lifecycle.start())
+    // The test API's code loads while the threads start.
+    const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./testing/test-api.js')])
+    return clusterOf(lifecycle, started, await createTestApi(started, manifests))
   } catch (error) {
     await lifecycle.stop()
     if (signal?.aborted) throw new CodedError('Aborted', 'Cannot start the cluster: aborted', { cause: signal.reason })
@@ -42,9 +47,10 @@ async function withArguments(settings: ClusterSettings, options: ClusterOptions)
   return withComponents(settings, componentSettings(options, around))
 }
 
-function clusterOf(lifecycle: Lifecycle, started: Started): Cluster {
+function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi): Cluster {
   const { supervisor, dataDir, etcd } = started
   return {
+    ...testApi,
     name: started.settings.name,
     server: started.server,
     servers: started.servers,

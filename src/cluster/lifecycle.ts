@@ -28,13 +28,14 @@ export interface Started extends Prepared, ActorSystem {
   readonly dataDir: DataDir
   readonly runtime: ClusterRuntime
   readonly store: ClusterStore
+  readonly startTimeoutMs: number
   /** Aborted when the cluster begins to stop. */
   readonly signal: AbortSignal
 }
 
 /** The start fails when the API server has crashed this many times. */
 const apiServerCrashesMax = 3
-const startTimeoutMs = 60_000
+const startTimeoutMsDefault = 60_000
 const startTimeoutMsPerNode = 250
 
 export class Lifecycle {
@@ -110,6 +111,7 @@ export class Lifecycle {
       options,
       dataDir,
       store,
+      startTimeoutMs: this.#startTimeoutMs(),
       signal,
       runtime: describeRuntime(this.#runtimeChoice, this.#runtime),
     }
@@ -138,7 +140,11 @@ export class Lifecycle {
     this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, onLog: this.#options.onLog })
   }
 
-  #untilReady({ transport }: ActorSystem, signal: AbortSignal): Promise<void> {
+  #startTimeoutMs(): number {
+    return this.#options.startTimeoutMs ?? startTimeoutMsDefault + startTimeoutMsPerNode * this.#settings.nodes.length
+  }
+
+  #untilReady({ transport, supervisor }: ActorSystem, signal: AbortSignal): Promise<void> {
     const { components, nodes } = this.#settings
     const clock = this.#clock
     return untilReady(
@@ -146,12 +152,13 @@ export class Lifecycle {
         transport,
         client: createClient({ transport, clock, userAgent: 'troupe' }),
         clock,
-        nodes: components?.hasKubelets === false ? 0 : nodes.length,
+        nodes: components?.hasKubelets === false ? [] : nodes.map(({ name }) => name),
+        supervisor,
         accounts: !components?.controllersOff.includes('serviceaccount-controller'),
         signal,
         onProgress: (step, done, of) => this.#progress({ step, done, of }),
       },
-      startTimeoutMs + startTimeoutMsPerNode * nodes.length,
+      this.#startTimeoutMs(),
     )
   }
 

@@ -7,9 +7,10 @@ import type { KubeletSettings } from './arguments/kubelet-settings.js'
 import type { SchedulerSettings } from './arguments/scheduler-configuration.js'
 import type { BackupOptions } from './backup-options.js'
 import { parseRuntimes, type RuntimeName, type RuntimePreference } from './runtime-preference.js'
+import type { StartOptions } from './testing/options.js'
 
 /** Options of createCluster(). All are optional. */
-export interface ClusterOptions extends ComponentArguments {
+export interface ClusterOptions extends ComponentArguments, StartOptions {
   /** Name of the cluster and of its kubeconfig context (`troupe-<name>`). Default 'troupe'. A DNS label. */
   readonly name?: string
   /** Nodes, named node-1, node-2, ... Default 3; at most 250, or 2,000 with the 'sim' runtime. */
@@ -242,6 +243,8 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     refuse('etcdPort', etcdPort, `an integer from 0 to ${65_536 - replicas}`)
   if (!['default', 'fast'].includes(raftProfile)) refuse('raftProfile', raftProfile, "'default' or 'fast'")
   if (options.hangMs !== undefined && !(options.hangMs >= 0)) refuse('hangMs', options.hangMs, 'a number of milliseconds, or 0')
+  const { startTimeoutMs = 1 } = options
+  if (!(startTimeoutMs > 0)) refuse('startTimeoutMs', startTimeoutMs, 'a positive number of milliseconds')
   const { spares = 0 } = options
   if (!Number.isInteger(spares) || spares < 0 || spares > sparesMax) refuse('spares', spares, `an integer from 0 to ${sparesMax}`)
   const externalEtcd = externalEtcdOf(options)

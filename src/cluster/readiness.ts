@@ -11,12 +11,14 @@ import { createReflector, type ReflectorSink } from '../client/reflector.js'
 import { nodes, serviceAccounts } from '../client/resources.js'
 import type { Transport } from '../client/transport.js'
 import type { Context } from '../kernel/context.js'
+import type { Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
 
 export interface Readiness {
   readonly transport: Transport
   readonly client: Client
   readonly clock: Clock
-  readonly nodes: number
+  readonly supervisor: Supervisor
+  readonly nodes: readonly string[]
   /** Whether service accounts are made, so that they can be waited for. */
   readonly accounts: boolean
   readonly signal: AbortSignal
@@ -31,8 +33,17 @@ const roundMsMax = 10_000
 /** Resolves when all of it holds; rejects with 'StartFailed' after `timeoutMs`, or with the signal's reason. */
 export async function untilReady(readiness: Readiness, timeoutMs: number): Promise<void> {
   const { transport, client, clock, signal, onProgress } = readiness
+  const workers = () => workersOf(readiness.supervisor.tree())
+  const starting = () =>
+    workers()
+      .filter(({ state }) => state === 'starting')
+      .map(({ name }) => name)
+  const storesDown = () =>
+    workers()
+      .filter(({ name, state }) => name.startsWith('store-') && state !== 'running')
+      .map(({ name }) => name)
   let waitedMs = 0
-  const until = async (what: string, check: () => Promise<boolean>): Promise<void> => {
+  const until = async (what: string, actors: () => readonly string[], check: () => Promise<boolean>): Promise<void> => {
     let last = 'no response yet'
     for (;;) {
       signal.throwIfAborted()
@@ -43,30 +54,54 @@ export async function untilReady(readiness: Readiness, timeoutMs: number): Promi
       } catch (error) {
         last = messageOf(error)
       }
-      if (waitedMs > timeoutMs) throw new CodedError('StartFailed', `Cannot start the cluster: ${what} within ${timeoutMs} ms: ${last}`)
+      if (waitedMs > timeoutMs) throw timedOut(`${what} within ${timeoutMs} ms: ${last}`, actors(), workers())
       // A slow start is not slowed further by polling.
       await sleep(clock, Math.min(pollMsMax, pollMs + waitedMs / 50), signal)
       waitedMs += Math.min(clock.monotonic() - began, roundMsMax)
     }
   }
-  await until('the API is not ready', async () => {
-    const { status } = await transport.request({ method: 'GET', path: '/readyz' }, { timeoutMs: 2_000, signal })
-    return status === 200
-  })
+  await until(
+    'the API is not ready',
+    () => [...storesDown(), 'apiserver'],
+    async () => {
+      const { status } = await transport.request({ method: 'GET', path: '/readyz' }, { timeoutMs: Math.min(timeoutMs, 2_000), signal })
+      return status === 200
+    },
+  )
   onProgress('api', 1, 1)
-  if (readiness.nodes === 0) onProgress('nodes', 0, 0)
+  if (readiness.nodes.length === 0) onProgress('nodes', 0, 0)
   else {
     const done = new AbortController()
     const ready = watchReadyNodes(readiness, done.signal)
-    await until('the nodes are not ready', async () => {
-      onProgress('nodes', ready.size, readiness.nodes)
-      return ready.size >= readiness.nodes
+    const kubelets = () => readiness.nodes.filter((name) => !ready.has(name)).map((name) => `kubelet-${name}`)
+    await until('the nodes are not ready', kubelets, async () => {
+      const missing = kubelets().length
+      onProgress('nodes', readiness.nodes.length - missing, readiness.nodes.length)
+      return missing === 0
     }).finally(() => done.abort())
   }
+  await until('the actors are not ready', starting, async () => starting().length === 0)
   if (!readiness.accounts) return
-  await until('the default service account is missing', async () => {
-    await client.get(serviceAccounts, 'default', { namespace: 'default', signal })
-    return true
+  await until(
+    'the default service account is missing',
+    () => ['serviceaccount-controller'],
+    async () => {
+      await client.get(serviceAccounts, 'default', { namespace: 'default', signal })
+      return true
+    },
+  )
+}
+
+const workersOf = (node: TreeNode): TreeNode[] => (node.type === 'worker' ? [node] : node.children.flatMap(workersOf))
+
+function timedOut(problem: string, actors: readonly string[], workers: readonly TreeNode[]): CodedError {
+  const shown = workers
+    .filter(({ name }) => actors.slice(0, 5).includes(name))
+    .map(({ name, state, lastExit }) => `${name} (${state}${lastExit ? `, last exit: ${lastExit.message}` : ''})`)
+  const more = actors.length > shown.length ? ` and ${actors.length - shown.length} more` : ''
+  const advice = 'On a slow machine, raise startTimeoutMs (--start-timeout).'
+  return new CodedError('StartFailed', `Cannot start the cluster: ${problem}. Waiting for ${shown.join(', ')}${more}. ${advice}`, {
+    details: { actors },
   })
 }
 

@@ -6,6 +6,7 @@ import type { ClusterChaos } from './chaos.js'
 import type { EtcdAccess } from './pki.js'
 import type { ClusterRuntime } from './runtime-preference.js'
 import type { ClusterStore } from './store.js'
+import type { TestApi } from './testing/types.js'
 import type { TraceOptions, TraceRecording } from './trace-feed.js'
 
 /** Progress of one step of a cluster's start. */
@@ -19,7 +20,7 @@ export interface Progress {
 export type ClusterEvent = SupervisionEvent | HostEvent
 
 /** A running cluster. */
-export interface Cluster extends AsyncDisposable {
+export interface Cluster extends TestApi, AsyncDisposable {
   readonly name: string
   /** URL of the API server: https://127.0.0.1:PORT. */
   readonly server: string

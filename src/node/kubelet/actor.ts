@@ -175,6 +175,14 @@ function begin(
     }
     return found
   }
+  async function powerOff(): Promise<Record<never, never>> {
+    for (const worker of workers()) worker.stop()
+    manager = undefined
+    staticPods = undefined
+    const { sandboxes } = await given.runtime.list()
+    await Promise.all(sandboxes.map(({ id }) => given.runtime.removeSandbox(id)))
+    return {}
+  }
   const http = createHttpApi({
     context,
     config,
@@ -182,11 +190,12 @@ function begin(
     pods: () => workers().flatMap(({ state }) => (state.gone ? [] : [state.pod])),
   })
   return {
-    calls: { http: ({ path }) => http(path) },
+    calls: { http: ({ path }) => http(path), powerOff },
     streams: kubeletStreams({ ...parts, find: (namespace, name) => manager?.find(namespace, name) }),
     inspect: () =>
       workers().map(({ state }) => ({
         pod: `${state.pod.metadata.namespace}/${state.pod.metadata.name}`,
+        uid: state.pod.metadata.uid,
         sandbox: state.sandbox,
         ip: state.ip,
         ending: state.ending?.type,

@@ -51,6 +51,8 @@ export interface KubeletProtocol extends Protocol {
   calls: {
     /** GET of a path of its HTTP API: '/healthz', '/pods', '/configz', '/metrics', '/metrics/resource', '/stats/summary'. */
     http: { params: { readonly path: string }; result: NodeAnswer }
+    /** Kills all containers without reporting it, as a power cut would. The caller then stops the kubelet. */
+    powerOff: { params: Record<never, never>; result: Record<never, never> }
   }
   casts: Record<never, never>
   streams: {

@@ -1,0 +1,181 @@
+/** cluster.checkpoint() and cluster.reset(). A reset is an ordinary write to the store, so watchers see it as changes. */
+import { sleep } from '../../base/clock.js'
+import { CodedError } from '../../base/errors.js'
+import { namespaces, pods } from '../../client/resources.js'
+import type { Started } from '../lifecycle.js'
+import type { Connection } from './connection.js'
+import { isReady } from './diagnostics.js'
+import { decode, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
+import type { Unstructured } from './kinds.js'
+import type { NodePool, PoolNode } from './node-pool.js'
+import type { CallOptions } from './options.js'
+import { planRestore, planSweep, type RestorePlan } from './restore-plan.js'
+import { settle } from './settle.js'
+import type { Checkpoint } from './types.js'
+import { watchUntil } from './wait.js'
+
+interface Saved {
+  snapshot: Snapshot
+  readonly nodes: readonly PoolNode[]
+}
+
+const sweepsMax = 5
+const pollMs = 10
+const bootstrapMsMax = 20_000
+const garbageCollector = 'garbage-collector-controller'
+
+export class Checkpoints {
+  readonly #cluster: Started
+  readonly #connection: Connection
+  readonly #keyspace: Keyspace
+  readonly #pool: NodePool
+  readonly #saved = new WeakMap<Checkpoint, Saved>()
+  #initial: Saved | undefined
+
+  constructor(cluster: Started, connection: Connection, keyspace: Keyspace, pool: NodePool) {
+    this.#cluster = cluster
+    this.#connection = connection
+    this.#keyspace = keyspace
+    this.#pool = pool
+  }
+
+  /** Saves the default checkpoint. It waits for the objects that controllers add to a new cluster, or every reset would remove them. */
+  async saveInitial(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#connection
+    const began = clock.monotonic()
+    for (;;) {
+      const { snapshot } = await this.#keyspace.read(signal)
+      this.#initial = { snapshot, nodes: this.#pool.list() }
+      const waitedMs = clock.monotonic() - began
+      if (this.#cluster.surroundings.store?.founding === false || waitedMs > bootstrapMsMax || this.#isBootstrapped(snapshot)) return
+      await sleep(clock, pollMs + waitedMs / 4, signal)
+    }
+  }
+
+  take(options: CallOptions = {}): Promise<Checkpoint> {
+    return this.#connection.exclusive('take a checkpoint', options, async (signal) => {
+      await this.#settle(signal)
+      const { revision, snapshot } = await this.#keyspace.read(signal)
+      const checkpoint = Object.freeze({ resourceVersion: String(revision) })
+      this.#saved.set(checkpoint, { snapshot, nodes: this.#pool.list() })
+      return checkpoint
+    })
+  }
+
+  reset(checkpoint?: Checkpoint, options: CallOptions = {}): Promise<void> {
+    let step = ''
+    return this.#connection.exclusive(
+      () => `reset the cluster${step && ` (${step})`}`,
+      options,
+      async (signal) => {
+        const saved = checkpoint === undefined ? this.#initial : this.#saved.get(checkpoint)
+        if (!saved) throw new CodedError('InvalidOption', "the argument is not a result of this cluster's checkpoint()")
+        step = 'restoring nodes'
+        const rebooted = await this.#pool.stopOthers(saved.nodes)
+        step = 'writing to the store'
+        const { snapshot: before } = await this.#keyspace.read(signal)
+        const plan = planRestore(saved.snapshot, before, rebooted, () => crypto.randomUUID())
+        await this.#write(plan, signal)
+        saved.snapshot = plan.saved
+        this.#connection.mapper.invalidate()
+        step = 'restoring nodes'
+        for (const node of saved.nodes) if (node.running) await this.#pool.start(node)
+        if (plan.writes.length === 0) return
+        step = 'waiting for the containers of removed pods to stop'
+        await this.#untilPodsEnd(before, plan.saved, signal)
+        for (const pod of plan.rerun.filter(isReady)) {
+          step = `waiting for pod ${pod.metadata.namespace}/${pod.metadata.name} to be ready again`
+          await this.#untilReady(pod, signal)
+        }
+        step = 'waiting for controllers'
+        const after = await this.#sweep(plan.saved, before, signal)
+        // Pods that ran again have new addresses, which the next reset must keep.
+        for (const [key, item] of plan.rerun.length > 0 ? after : [])
+          if (plan.saved.has(key) && (key.startsWith(prefixes.endpoints) || key.startsWith(prefixes.endpointSlices)))
+            plan.saved.set(key, item)
+      },
+    )
+  }
+
+  async #write({ writes, revives }: RestorePlan, signal: AbortSignal): Promise<void> {
+    const { supervisor } = this.#cluster
+    // The collector remembers deleted owners by UID, and would delete the dependents of one that returns.
+    const holdsCollector = revives && supervisor.incarnation(garbageCollector) !== undefined
+    if (holdsCollector) await supervisor.stopChild(garbageCollector)
+    try {
+      await this.#keyspace.write(writes, signal)
+    } finally {
+      if (holdsCollector) await supervisor.restart(garbageCollector)
+    }
+    // After a consistent read, admission and authorization use the restored state too.
+    await this.#connection.client.list(namespaces, { limit: 1, signal })
+  }
+
+  /** Until its containers stop, a pod holds its host ports and its share of the node. */
+  async #untilPodsEnd(before: Snapshot, saved: Snapshot, signal: AbortSignal): Promise<void> {
+    const removed = new Set([...before.keys()].filter((key) => key.startsWith(prefixes.pods) && !saved.has(key)))
+    const removedPods = [...removed].map((key) => decode(before.get(key)))
+    const uids = new Set(removedPods.map((pod) => pod?.metadata.uid))
+    for (const node of new Set(removedPods.map((pod) => pod?.spec.nodeName)))
+      for (;;) {
+        const workers = await this.#cluster.supervisor
+          .incarnation(`kubelet-${node}`)
+          ?.inspect()
+          .catch(() => undefined)
+        if (!Array.isArray(workers) || !workers.some(({ uid }) => uids.has(uid))) break
+        await sleep(this.#connection.clock, pollMs, signal)
+      }
+  }
+
+  async #untilReady({ metadata: { name, namespace = '' } }: Unstructured, signal: AbortSignal): Promise<void> {
+    await watchUntil(
+      this.#connection,
+      { resource: pods, name, namespace },
+      signal,
+      (pod) => !pod || isReady(pod) || ['Succeeded', 'Failed'].includes(pod.status.phase),
+    )
+  }
+
+  /** Returns the final state. */
+  async #sweep(saved: Snapshot, before: Snapshot, signal: AbortSignal): Promise<Snapshot> {
+    for (let sweeps = 0; ; sweeps++) {
+      await this.#settle(signal)
+      const { snapshot } = await this.#keyspace.read(signal)
+      const writes = planSweep(saved, before, snapshot)
+      if (writes.length === 0 || sweeps === sweepsMax) return snapshot
+      await this.#keyspace.write(writes, signal)
+    }
+  }
+
+  #settle(signal: AbortSignal): Promise<number> {
+    return settle(this.#connection, this.#cluster.supervisor, this.#keyspace, signal)
+  }
+
+  #isBootstrapped(snapshot: Snapshot): boolean {
+    const actors = new Set(this.#cluster.supervisor.names())
+    const inEveryNamespace = (resource: string, name: string) =>
+      ['default', 'kube-system', 'kube-public', 'kube-node-lease'].every((namespace) =>
+        snapshot.has(`/registry/${resource}/${namespace}/${name}`),
+      )
+    const nodes = this.#pool.list().flatMap(({ name }) => decode(snapshot.get(prefixes.nodes + name)) ?? [])
+    const isDone = {
+      'serviceaccount-controller': inEveryNamespace('serviceaccounts', 'default'),
+      'root-ca-certificate-publisher-controller': inEveryNamespace('configmaps', 'kube-root-ca.crt'),
+      'clusterrole-aggregation-controller': isAggregated(snapshot),
+      'node-lifecycle-controller': nodes.every(
+        ({ spec }) => !spec.taints?.some(({ key }: { key: string }) => key === 'node.kubernetes.io/not-ready'),
+      ),
+      'ttl-controller': nodes.every(({ metadata }) => metadata.annotations?.['node.alpha.kubernetes.io/ttl']),
+    }
+    return (
+      nodes.every(({ metadata }) => snapshot.has(`/registry/csinodes/${metadata.name}`)) &&
+      Object.entries(isDone).every(([actor, done]) => done || !actors.has(actor))
+    )
+  }
+}
+
+/** The rules of `view` reach `admin` last, by way of `edit`. */
+function isAggregated(snapshot: Snapshot): boolean {
+  const admin = decode(snapshot.get('/registry/clusterroles/admin'))
+  return !admin || admin.rules?.some(({ resources }: { resources?: string[] }) => resources?.includes('pods/log')) === true
+}

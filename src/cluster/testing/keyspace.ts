@@ -1,0 +1,122 @@
+/** Reads and writes the API server's keys directly in the store, where no finalizer, webhook or policy applies. */
+import { exactJson, parseExact } from '../../api/codec/exact-json.js'
+import { sleep } from '../../base/clock.js'
+import { codeOf } from '../../base/errors.js'
+import { isOutcomeUnknown } from '../../kernel/protocol.js'
+import type { KeyValue, Operation, StoreProtocol } from '../../store/protocol.js'
+import type { Connection } from './connection.js'
+import type { Unstructured } from './kinds.js'
+
+/** In order of key. */
+export type Snapshot = Map<string, KeyValue>
+
+export const prefixes = {
+  nodes: '/registry/minions/',
+  nodeLeases: '/registry/leases/kube-node-lease/',
+  pods: '/registry/pods/',
+  events: '/registry/events/',
+  endpoints: '/registry/services/endpoints/',
+  endpointSlices: '/registry/endpointslices/',
+} as const
+
+/** etcd's default limits are 128 operations and 1.5 MiB. */
+const txnOperationsMax = 128
+const txnBytesMax = 1024 * 1024
+const pageKeys = 2_000
+const retryMs = 25
+const retried = ['NoLeader', 'LeaderChanged', 'ActorNotRunning', 'Overloaded']
+
+/** `bytes` counts the values that the operation writes and replaces, which watchers receive in one message. */
+export interface Write {
+  readonly operation: Operation
+  readonly bytes: number
+}
+
+export class Keyspace {
+  readonly #connection: Connection
+  readonly #replicas: readonly string[]
+  #turn = 0
+
+  constructor(connection: Connection, replicas: readonly string[]) {
+    this.#connection = connection
+    this.#replicas = replicas
+  }
+
+  /** All keys, at one revision. */
+  async read(signal: AbortSignal): Promise<{ revision: number; snapshot: Snapshot }> {
+    const snapshot: Snapshot = new Map()
+    for (let key = '/registry/', revision = 0; ; ) {
+      const page = await this.#call('range', { key, end: '/registry0', revision, limit: pageKeys }, signal)
+      revision ||= page.revision
+      for (const item of page.items) snapshot.set(item.key, item)
+      if (!page.more) return { revision, snapshot }
+      key = `${page.items.at(-1)?.key}\0`
+    }
+  }
+
+  /** Uses as few transactions as the limits allow. */
+  async write(writes: readonly Write[], signal: AbortSignal): Promise<void> {
+    let batch: Operation[] = []
+    let size = 0
+    for (const [i, { operation, bytes }] of writes.entries()) {
+      batch.push(operation)
+      size += bytes
+      const next = writes[i + 1]
+      if (next && batch.length < txnOperationsMax && size + next.bytes <= txnBytesMax) continue
+      await this.#call('txn', { compare: [], success: batch, failure: [] }, signal)
+      batch = []
+      size = 0
+    }
+  }
+
+  /** The revision after all writes that the store has received. Deleting an absent key queues behind them and changes nothing. */
+  async flush(signal: AbortSignal): Promise<number> {
+    return (await this.#call('txn', { compare: [], success: [{ type: 'delete', key: '/registry/' }], failure: [] }, signal)).revision
+  }
+
+  /** Every request here is idempotent, so one with an unknown outcome is repeated too. */
+  async #call<Name extends 'range' | 'txn'>(
+    name: Name,
+    params: StoreProtocol['calls'][Name]['params'],
+    signal: AbortSignal,
+  ): Promise<StoreProtocol['calls'][Name]['result']> {
+    const { context, clock } = this.#connection
+    for (; ; this.#turn++) {
+      try {
+        return await context
+          .actor<StoreProtocol>(this.#replicas[this.#turn % this.#replicas.length] ?? '')
+          .call(name, params, { signal, timeoutMs: 10_000 })
+      } catch (error) {
+        if (!retried.includes(codeOf(error) ?? '') && !isOutcomeUnknown(codeOf(error))) throw error
+        await sleep(clock, retryMs, signal)
+      }
+    }
+  }
+}
+
+/** Deletes the chosen keys. Neighbours of one kind become one range, so that most resets are a single transaction. */
+export function deletions(snapshot: Snapshot, isChosen: (item: KeyValue) => boolean): Write[] {
+  const writes: Write[] = []
+  let run: Write | undefined
+  for (const item of snapshot.values()) {
+    if (!isChosen(item)) {
+      run = undefined
+      continue
+    }
+    const { key, value } = item
+    const joins = run && run.operation.key.split('/')[2] === key.split('/')[2] && run.bytes + value.length <= txnBytesMax
+    const before = joins ? writes.pop() : undefined
+    run = { operation: { type: 'delete', key: before?.operation.key ?? key, end: `${key}\0` }, bytes: (before?.bytes ?? 0) + value.length }
+    writes.push(run)
+  }
+  return writes
+}
+
+/** Undefined for an absent key, an allocation record or an encrypted value. */
+export function decode(item: KeyValue | undefined): Unstructured | undefined {
+  if (item?.value[0] !== '{'.charCodeAt(0)) return undefined
+  const object = parseExact(Buffer.from(item.value).toString()) as Unstructured
+  return object.metadata ? object : undefined
+}
+
+export const encode = (object: Unstructured): Uint8Array => Buffer.from(exactJson(object))

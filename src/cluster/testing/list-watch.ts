@@ -1,0 +1,74 @@
+/** Paged lists, and a watch that survives API server restarts. It reads only as fast as its consumer. */
+import { ApiError } from '../../api/meta/status.js'
+import { sleep } from '../../base/clock.js'
+import type { ListOptions, ListResult } from '../../client/client.js'
+import type { ApiObject, ResourceType } from '../../client/resources.js'
+import { isExpired } from '../../client/status-error.js'
+import type { Connection } from './connection.js'
+
+export interface ObjectEvent<T> {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
+  readonly object: T
+}
+
+type Selection = ListOptions & { readonly signal: AbortSignal }
+
+const pageItems = 500
+const retryMs = 100
+
+export async function listAll<T extends ApiObject>(
+  { client }: Connection,
+  resource: ResourceType<T>,
+  selection: Selection,
+): Promise<ListResult<T>> {
+  const items: T[] = []
+  for (let next = ''; ; ) {
+    const page = await client.list(resource, { ...selection, limit: pageItems, continue: next })
+    for (const item of page.items) items.push(item)
+    next = page.continue
+    if (next === '') return { ...page, items }
+  }
+}
+
+/** Yields the existing objects as ADDED, then 'SYNCED', then every change. Throws the signal's reason, or a 4xx ApiError. */
+export async function* listAndWatch<T extends ApiObject>(
+  connection: Connection,
+  resource: ResourceType<T>,
+  selection: Selection,
+): AsyncGenerator<ObjectEvent<T> | 'SYNCED', never> {
+  let known = new Map<string, T>()
+  let resourceVersion = ''
+  for (;;) {
+    try {
+      if (resourceVersion === '') {
+        const list = await listAll(connection, resource, selection)
+        const listed = new Map(list.items.map((object) => [keyOf(object), object]))
+        yield* differences(known, listed)
+        known = listed
+        resourceVersion = list.resourceVersion
+        yield 'SYNCED'
+      }
+      for await (const { type, object } of await connection.client.watch(resource, { ...selection, resourceVersion })) {
+        resourceVersion = object.metadata.resourceVersion ?? resourceVersion
+        if (type === 'BOOKMARK') continue
+        if (type === 'DELETED') known.delete(keyOf(object))
+        else known.set(keyOf(object), object)
+        yield { type, object }
+      }
+    } catch (error) {
+      if (isExpired(error)) resourceVersion = ''
+      else if (error instanceof ApiError && (error.status.code ?? 500) < 500 && error.status.code !== 429) throw error
+    }
+    await sleep(connection.clock, retryMs, selection.signal)
+  }
+}
+
+const keyOf = ({ metadata }: ApiObject): string => `${metadata.namespace}/${metadata.name}`
+
+function* differences<T extends ApiObject>(before: ReadonlyMap<string, T>, after: ReadonlyMap<string, T>): Generator<ObjectEvent<T>> {
+  for (const [key, object] of before) if (!after.has(key)) yield { type: 'DELETED', object }
+  for (const [key, object] of after) {
+    const old = before.get(key)
+    if (!old || old.metadata.resourceVersion !== object.metadata.resourceVersion) yield { type: old ? 'MODIFIED' : 'ADDED', object }
+  }
+}

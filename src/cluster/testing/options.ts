@@ -1,0 +1,23 @@
+/** Inputs that several calls of the test API share. */
+
+/** YAML or JSON text, the path or `file:` URL of a file or folder, an object, or an array of any of these. */
+export type ManifestSource = string | URL | object | readonly ManifestSource[]
+
+export interface CallOptions {
+  /** Default 30,000. */
+  readonly timeoutMs?: number | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface NamespaceOptions extends CallOptions {
+  /** Used for objects that name no namespace. Default 'default'. */
+  readonly namespace?: string | undefined
+}
+
+/** Part of ClusterOptions. */
+export interface StartOptions {
+  /** Applied before createCluster() resolves, and part of the state that reset() returns to. */
+  readonly manifests?: ManifestSource
+  /** How long the cluster may take to become ready. Default 60,000, plus 250 for each node. */
+  readonly startTimeoutMs?: number
+}

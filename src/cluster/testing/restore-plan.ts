@@ -1,0 +1,101 @@
+/** Computes the writes that take the store from its current state back to a checkpoint. */
+import { semanticallyEqual } from '../../api/meta/equality.js'
+import type { KeyValue } from '../../store/protocol.js'
+import { decode, deletions, encode, prefixes, type Snapshot, type Write } from './keyspace.js'
+import type { Unstructured } from './kinds.js'
+
+export interface RestorePlan {
+  readonly writes: readonly Write[]
+  /** The checkpoint, with the new UIDs of the pods that run again. */
+  readonly saved: Snapshot
+  /** Those pods, as the checkpoint has them. */
+  readonly rerun: readonly Unstructured[]
+  /** Whether a deleted object returns with its old UID. */
+  readonly revives: boolean
+}
+
+const uidPattern = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
+const isTerminal = ({ status }: Unstructured): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
+
+/** Heartbeats and the API servers' addresses describe the present, so they are never restored. */
+function isHeartbeat(key: string, saved: Snapshot): boolean {
+  if (key.startsWith(prefixes.nodeLeases)) return saved.has(prefixes.nodes + key.slice(prefixes.nodeLeases.length))
+  return /^\/registry\/(leases\/kube-system\/apiserver-|(endpointslices|services\/endpoints)\/default\/kubernetes$)/.test(key)
+}
+
+/** `rebooted` names the nodes whose containers were lost. */
+export function planRestore(checkpoint: Snapshot, current: Snapshot, rebooted: readonly string[], newUid: () => string): RestorePlan {
+  // A kubelet cannot take a pod back to an earlier state. Such a pod gets a new UID and runs again.
+  const uids = new Map<string, string>()
+  for (const [key, item] of checkpoint) {
+    const pod = key.startsWith(prefixes.pods) ? decode(item) : undefined
+    if (pod && !isTerminal(pod) && (rebooted.includes(pod.spec.nodeName) || !isSameRun(pod, decode(current.get(key)))))
+      uids.set(pod.metadata.uid ?? '', newUid())
+  }
+  const saved = uids.size === 0 ? checkpoint : withUids(checkpoint, uids)
+  const writes = deletions(current, ({ key }) => !saved.has(key) && !isHeartbeat(key, saved))
+  const rerun: Unstructured[] = []
+  let revives = false
+  for (const [key, item] of saved) {
+    const live = current.get(key)
+    if (isHeartbeat(key, saved) || (live && Buffer.compare(live.value, item.value) === 0)) continue
+    const [object, liveObject] = [decode(item), decode(live)]
+    const isSameObject = live && object?.metadata.uid === liveObject?.metadata.uid
+    let { value } = item
+    if (object && key.startsWith(prefixes.pods) && !isTerminal(object)) {
+      if (!isSameObject) rerun.push(object)
+      value = encode({ ...object, status: isSameObject ? liveObject?.status : pendingStatus(object) })
+    } else if (!isSameObject && !key.startsWith(prefixes.events)) revives = true
+    if (!live || Buffer.compare(live.value, value) !== 0)
+      writes.push({ operation: { type: 'put', key, value }, bytes: value.length + (live?.value.length ?? 0) })
+  }
+  // Pods go last, so that a controller sees its own object disappear before it misses the pods.
+  const rank = ({ operation }: Write) => Number(operation.key.startsWith(prefixes.pods))
+  return { writes: writes.sort((a, b) => rank(a) - rank(b)), saved, rerun, revives }
+}
+
+function isSameRun(pod: Unstructured, live: Unstructured | undefined): boolean {
+  if (!live || isTerminal(live)) return false
+  const { uid, deletionTimestamp } = live.metadata
+  return uid === pod.metadata.uid && deletionTimestamp === pod.metadata.deletionTimestamp && semanticallyEqual(live.spec, pod.spec)
+}
+
+function pendingStatus({ status: { qosClass, resourceClaimStatuses, conditions = [] } = {} }: Unstructured): object {
+  const scheduled = conditions.filter(({ type }: { type: string }) => type === 'PodScheduled')
+  return {
+    phase: 'Pending',
+    ...(scheduled.length > 0 && { conditions: scheduled }),
+    qosClass,
+    ...(resourceClaimStatuses && { resourceClaimStatuses }),
+  }
+}
+
+/** Also rewrites owner references and endpoints. Latin-1 preserves every other byte. */
+function withUids(snapshot: Snapshot, uids: ReadonlyMap<string, string>): Snapshot {
+  const rewrite = (value: Uint8Array) =>
+    Buffer.from(
+      Buffer.from(value)
+        .toString('latin1')
+        .replace(uidPattern, (uid) => uids.get(uid) ?? uid),
+      'latin1',
+    )
+  return new Map([...snapshot].map(([key, item]) => [key, { ...item, value: rewrite(item.value) }]))
+}
+
+/**
+ * Deletes what controllers wrote from stale caches just after a restore: events, dependents of removed owners, and removed objects that
+ * were created again. `before` is the state that the restore replaced.
+ */
+export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot): Write[] {
+  let uids: Set<string | undefined> | undefined
+  const exists = ({ uid }: { readonly uid: string }): boolean => {
+    uids ??= new Set([...current.values()].map((item) => decode(item)?.metadata.uid))
+    return uids.has(uid)
+  }
+  return deletions(current, (item: KeyValue) => {
+    const { key } = item
+    if (saved.has(key) || isHeartbeat(key, saved)) return false
+    const owners = decode(item)?.metadata.ownerReferences ?? []
+    return owners.length > 0 ? !owners.some(exists) : key.startsWith(prefixes.events) || before.has(key)
+  })
+}

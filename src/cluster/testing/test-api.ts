@@ -1,0 +1,55 @@
+/** Assembles the test API of a cluster that has started. */
+import { describeActors } from '../actor-info.js'
+import { readManifests } from '../drivers/manifests.js'
+import type { Started } from '../lifecycle.js'
+import { replicaNames } from '../topology.js'
+import { type ApplyOptions, applyObjects, deleteObjects } from './apply.js'
+import { Checkpoints } from './checkpoints.js'
+import { createClusterClient } from './client.js'
+import { createClusterClock } from './clock.js'
+import { Connection } from './connection.js'
+import { kubeconfigFor } from './credentials.js'
+import { describeCluster } from './diagnostics.js'
+import { Keyspace } from './keyspace.js'
+import type { Unstructured } from './kinds.js'
+import { NodePool } from './node-pool.js'
+import { createNodes } from './nodes.js'
+import { settle } from './settle.js'
+import type { TestApi } from './types.js'
+import { waitFor } from './wait.js'
+import { createWebhooks } from './webhooks.js'
+
+/** Also finishes the start: resumes added nodes, applies `manifests` and saves the default checkpoint. */
+export async function createTestApi(cluster: Started, manifests: readonly Unstructured[]): Promise<TestApi> {
+  const { settings, supervisor } = cluster
+  const connection = new Connection(cluster)
+  const keyspace = new Keyspace(connection, replicaNames(settings.replicas))
+  const pool = new NodePool(cluster)
+  const checkpoints = new Checkpoints(cluster, connection, keyspace, pool)
+  const settled = (signal: AbortSignal) => settle(connection, supervisor, keyspace, signal)
+  const clock = createClusterClock(connection, cluster.host, settled)
+  const hasAccounts = supervisor.names().includes('serviceaccount-controller')
+  const apply = (objects: readonly Unstructured[], options: ApplyOptions) => applyObjects(connection, objects, options, hasAccounts)
+
+  const atStart = { timeoutMs: cluster.startTimeoutMs }
+  await pool.resume()
+  await apply(manifests, atStart)
+  await connection.call('save the initial checkpoint', atStart, async (signal) => {
+    if (manifests.length > 0) await settled(signal)
+    await checkpoints.saveInitial(signal)
+  })
+  return {
+    apply: async (source, options = {}) => apply(await readManifests(source), options),
+    delete: async (source, options = {}) => deleteObjects(connection, await readManifests(source), options),
+    waitFor: waitFor.bind(undefined, connection) as TestApi['waitFor'],
+    client: createClusterClient(connection),
+    checkpoint: (options) => checkpoints.take(options),
+    reset: (checkpoint, options) => checkpoints.reset(checkpoint, options),
+    clock,
+    nodes: createNodes({ connection, pool, settings, clock }),
+    kubeconfigFor: (identity, options = {}) =>
+      connection.call('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),
+    webhooks: createWebhooks(connection, cluster.surroundings, apply),
+    diagnostics: () => describeCluster(connection, () => describeActors(supervisor)),
+  }
+}

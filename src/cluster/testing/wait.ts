@@ -1,0 +1,113 @@
+/** cluster.waitFor(). */
+import { sleep } from '../../base/clock.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { type Connection, unlessMissing } from './connection.js'
+import { describeObject } from './diagnostics.js'
+import type { ObjectRef, Unstructured } from './kinds.js'
+import { listAndWatch } from './list-watch.js'
+import type { NamespaceOptions } from './options.js'
+import { nameOf, type Target } from './resource-mapper.js'
+
+/** A condition type ('Available', 'Ready=False'), a phase ('Succeeded'), 'exists', 'deleted', or a predicate. */
+export type WaitCondition<T> = string | ((object: T) => unknown)
+
+/** Receives undefined while the object does not exist. */
+type Check = (object: Unstructured | undefined) => unknown
+
+const discoveryRetryMs = 200
+
+export async function waitFor(
+  connection: Connection,
+  ref: ObjectRef,
+  condition: WaitCondition<Unstructured>,
+  options: NamespaceOptions = {},
+): Promise<Unstructured | undefined> {
+  const action = `wait for ${nameOf(ref)} (${typeof condition === 'string' ? condition : 'predicate'})`
+  let last: Unstructured | undefined
+  let note = 'The API server did not respond.'
+  try {
+    return await connection.call(action, options, async (signal) => {
+      const check = checkOf(condition)
+      for (;;) {
+        try {
+          const target = await connection.mapper.target(ref, options.namespace, signal)
+          return await watchUntil(connection, target, signal, async (object) => {
+            last = object
+            note = object ? '' : `It does not exist${target.namespace && ` in namespace "${target.namespace}"`}.`
+            try {
+              return await check(object)
+            } catch (error) {
+              // A predicate often reads a field that is not set yet.
+              note = `The predicate threw: ${messageOf(error)}`
+              return false
+            }
+          })
+        } catch (error) {
+          unlessMissing(error)
+          // A misspelled type must not pass as deleted.
+          if (condition === 'deleted' && typeof ref === 'string' && codeOf(error) === 'UnknownResource') throw error
+          if (condition === 'deleted') return undefined
+          // An operator may still be installing its CRD.
+          note = messageOf(error)
+          connection.mapper.invalidate()
+          await sleep(connection.clock, discoveryRetryMs, signal)
+        }
+      }
+    })
+  } catch (error) {
+    throw await explainTimeout(connection, error, last, note)
+  }
+}
+
+/** Turns a timeout into a 'WaitTimeout' that describes the object. Returns other errors unchanged. */
+export async function explainTimeout(
+  connection: Connection,
+  error: unknown,
+  object: Unstructured | undefined,
+  note = '',
+): Promise<unknown> {
+  if (codeOf(error) !== 'DeadlineExceeded') return error
+  const lines = [messageOf(error), note, object && (await describeObject(connection, object))]
+  return new CodedError('WaitTimeout', lines.filter(Boolean).join('\n'), { details: { object } })
+}
+
+/** Resolves with the first version of the object that passes `check`. */
+export async function watchUntil(
+  connection: Connection,
+  target: Target,
+  signal: AbortSignal,
+  check: Check,
+): Promise<Unstructured | undefined> {
+  const fieldSelector = `metadata.name=${target.name.replace(/[\\,=]/g, '\\$&')}`
+  let object: Unstructured | undefined
+  for await (const event of listAndWatch(connection, target.resource, { namespace: target.namespace, fieldSelector, signal })) {
+    if (event !== 'SYNCED') object = event.type === 'DELETED' ? undefined : event.object
+    else if (object) continue
+    if (await check(object)) break
+  }
+  return object
+}
+
+function checkOf(condition: WaitCondition<Unstructured>): Check {
+  if (typeof condition === 'function') return (object) => object && condition(object)
+  if (condition === 'exists') return (object) => object
+  if (condition === 'deleted') return (object) => !object
+  const [, type, status] =
+    /^(?:condition=)?([^=\s]+)(?:=(true|false|unknown))?$/i.exec(typeof condition === 'string' ? condition : '') ?? []
+  if (!type)
+    throw new CodedError(
+      'InvalidOption',
+      "expected a condition such as 'Ready' or 'Ready=False', a phase, 'exists', 'deleted' or a function",
+    )
+  return (object) => hasCondition(object, type, status) || (!status && isSameWord(object?.status?.phase, type))
+}
+
+const isSameWord = (found: unknown, wanted: string): boolean => typeof found === 'string' && found.toLowerCase() === wanted.toLowerCase()
+
+/** Like `kubectl wait`, ignores a condition that describes an older generation. */
+export function hasCondition(object: Unstructured | undefined, type: string, status = 'True'): boolean {
+  const conditions = object?.status?.conditions
+  const found = Array.isArray(conditions) ? conditions.find((one) => isSameWord(one?.type, type)) : undefined
+  if (!object || !isSameWord(found?.status, status)) return false
+  return !((found.observedGeneration ?? object.status.observedGeneration) < (object.metadata.generation ?? 0))
+}
