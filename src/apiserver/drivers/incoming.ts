@@ -29,13 +29,10 @@ export function certificateOf(socket: TLSSocket, vouchers: Vouchers | undefined)
   const certificate = socket.getPeerX509Certificate()
   if (!certificate) return 'none'
   if (!socket.authorized) return 'untrusted'
-  const { subject, fingerprint256, validTo } = certificate
-  // One attribute a line; a value's own line breaks and backslashes are escaped by OpenSSL.
-  const values = (name: string): string[] =>
-    subject
-      .split('\n')
-      .filter((line) => line.startsWith(`${name}=`))
-      .map((line) => line.slice(name.length + 1))
+  const { fingerprint256, validTo } = certificate
+  // The text form of the subject escapes commas, and joins the groups of a certificate made by Go with " + ".
+  const { subject } = certificate.toLegacyObject()
+  const values = (name: 'CN' | 'O'): string[] => [subject?.[name] ?? []].flat()
   return {
     commonName: values('CN').at(-1) ?? '',
     organizations: values('O'),
