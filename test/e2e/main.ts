@@ -1,9 +1,10 @@
 /** `npm run conformance`: runs Kubernetes' e2e suite against a new cluster. docs/reference/conformance.md describes the options. */
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
+import { runOnCluster } from './cluster.js'
 import { readReport, withRun } from './results.js'
 
 const root = resolve(import.meta.dirname, '../../..')
@@ -26,13 +27,24 @@ const program = new Command('npm run conformance --')
   )
   .addOption(new Option('--suite <name>', 'Specs to run').choices(Object.keys(suites)).default('conformance'))
   .option('--skip <pattern>', 'Leave out specs that match; recorded with the command')
+  .option('--kill-every <seconds>', 'Kill a random active actor at this interval')
   .option('--report <file>', "Keep Ginkgo's JSON report")
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
   .parse()
 const [binary, focus] = [resolve(program.args[0]), program.args[1]]
 const ginkgo = join(dirname(binary), 'ginkgo')
-const { images, runtime = images ? 'oci' : 'process', parallel = existsSync(ginkgo) ? '4' : '1', suite, skip, report } = program.opts()
+const {
+  images,
+  runtime = images ? 'oci' : 'process',
+  parallel = existsSync(ginkgo) ? '4' : '1',
+  suite,
+  skip,
+  report,
+  killEvery,
+} = program.opts()
 if (parallel !== '1' && !existsSync(ginkgo)) program.error(`--parallel needs ${ginkgo}`)
+if (killEvery && !(Number(killEvery) > 0 && suite === 'conformance'))
+  program.error('--kill-every needs a positive number and the conformance suite')
 if (images && runtime !== 'oci') program.error('--images needs the oci runtime')
 
 function describeImages(): string {
@@ -52,29 +64,34 @@ function suiteCommand(reportFile: string): string[] {
 }
 
 async function run(directory: string): Promise<number> {
-  const env = { ...process.env, ...(images ? { TROUPE_IMAGE_DIR: join(directory, 'images'), TROUPE_REGISTRY_MIRRORS: '*=off' } : {}) }
+  if (images) Object.assign(process.env, { TROUPE_IMAGE_DIR: join(directory, 'images'), TROUPE_REGISTRY_MIRRORS: '*=off' })
   const record = {
     commit: execFileSync('git', ['describe', '--always', '--dirty'], { cwd: root, encoding: 'utf8' }).trim(),
     date: new Date().toISOString().slice(0, 10),
     runtime,
     images: describeImages(),
-    command: `npm run conformance -- e2e.test --suite ${suite} ${images ? '--images DIR' : `--runtime ${runtime}`} --parallel ${parallel}${skip ? ` --skip '${skip}'` : ''}`,
+    command: `npm run conformance -- e2e.test --suite ${suite} ${images ? '--images DIR' : `--runtime ${runtime}`} --parallel ${parallel}${killEvery ? ` --kill-every ${killEvery}` : ''}${skip ? ` --skip '${skip}'` : ''}`,
   }
   for (const archive of images ? readdirSync(images).filter((name) => name.endsWith('.tar')) : [])
-    execFileSync(process.execPath, [cli, 'image', 'import', join(images, archive)], { env, stdio: ['ignore', 2, 2] })
+    execFileSync(process.execPath, [cli, 'image', 'import', join(images, archive)], { stdio: ['ignore', 2, 2] })
   const reportFile = resolve(report ?? join(directory, 'report.json'))
   rmSync(reportFile, { force: true })
   const startedAt = Date.now()
-  const up = [cli, 'up', '--runtime', runtime, '--', ...suiteCommand(reportFile)]
-  const child = spawn(process.execPath, up, { env, cwd: directory, stdio: ['ignore', 2, 2] })
-  const status = await new Promise((done, fail) => child.once('error', fail).once('exit', done))
+  const { status, kills, crashes } = await runOnCluster(suiteCommand(reportFile), {
+    runtime,
+    directory,
+    killEverySeconds: Number(killEvery ?? 0),
+  })
   const specs = readReport(reportFile)
   for (const { state, name, message } of specs)
     console.log(`${state}  ${name}${message && `\n    ${message.slice(0, 600).replaceAll('\n', '\n    ')}`}`)
   if (!focus) {
     const page = join(root, 'docs/reference/conformance.md')
     const minutes = Math.round((Date.now() - startedAt) / 60_000)
-    writeFileSync(page, withRun(readFileSync(page, 'utf8'), suite, { ...record, minutes, specs }))
+    writeFileSync(
+      page,
+      withRun(readFileSync(page, 'utf8'), killEvery ? `${suite} with kills` : suite, { ...record, minutes, kills, crashes, specs }),
+    )
   }
   return status === 0 && specs.every(({ state }) => state !== 'failed') ? 0 : 1
 }

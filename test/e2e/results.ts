@@ -14,6 +14,8 @@ export interface Run {
   readonly images: string
   readonly command: string
   readonly minutes: number
+  readonly kills: number
+  readonly crashes: number
   readonly specs: readonly SpecResult[]
 }
 
@@ -41,11 +43,16 @@ function row(area: string, specs: readonly SpecResult[]): string {
 }
 
 /** Replaces the page's previous run of this suite, so results never accumulate. */
-export function withRun(page: string, suite: string, { commit, date, runtime, images, command, minutes, specs }: Run): string {
+export function withRun(
+  page: string,
+  suite: string,
+  { commit, date, runtime, images, command, minutes, kills, crashes, specs }: Run,
+): string {
   const failed = specs.filter(({ state }) => state === 'failed').map(({ name }) => `- \`${name.replaceAll('`', "'")}\``)
   const section = [
     `- Commit ${commit}, ${date}, runtime \`${runtime}\`, ${minutes} minutes`,
     `- Command: \`${command}\``,
+    `- Actors killed: ${kills}. Actors that crashed or hung by themselves: ${crashes}`,
     `- Images: ${images}`,
     '',
     '| Area | Specs | Passed | Failed | Skipped by the suite |',

@@ -146,7 +146,7 @@ const serving = {
   'event-ttl': act('duration', '1h0m0s', 'How long to keep Events.'),
   'feature-gates': act('map', '', 'See Feature gates below.'),
   'goaway-chance': act('number', '0', 'Probability that an HTTP/2 request is followed by GOAWAY.', { max: 0.02 }),
-  'http2-max-streams-per-connection': act('integer', '250', 'Maximum concurrent streams per HTTP/2 connection.', { min: 1 }),
+  'http2-max-streams-per-connection': act('integer', '100', 'Maximum concurrent streams per HTTP/2 connection.', { min: 1 }),
   'livez-grace-period': act('duration', '0s', 'Time after start during which /livez ignores unfinished start-up hooks.'),
   'runtime-config': act(
     'map',
