@@ -107,6 +107,23 @@ t.test('data and traffic survive a kill of each actor', async (t) => {
   t.same(await allReady(), before, 'no container was restarted')
 })
 
+t.test('an updated Secret stays readable through fsGroup', async (t) => {
+  const secret = (key) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'rotated' }, stringData: { key } })
+  const command = ['sh', '-c', 'until grep -q new /s/dir/key; do sleep 0.2; done; stat -Lc "%g %a" /s/dir/key']
+  const spec = {
+    restartPolicy: 'Never',
+    securityContext: { runAsUser: 5, runAsGroup: 5, fsGroup: 2000 },
+    containers: [{ name: 'main', image: 'redis:7', command, volumeMounts: [{ name: 's', mountPath: '/s' }] }],
+    volumes: [{ name: 's', secret: { secretName: 'rotated', items: [{ key: 'key', path: 'dir/key', mode: 0o400 }] } }],
+  }
+  const request = (method, path, body?) => api.request(method, `/api/v1/namespaces/default/${path}`, body)
+  await request('POST', 'secrets', secret('old'))
+  await request('POST', 'pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'reader' }, spec })
+  await until('it runs', async () => (await request('GET', 'pods/reader')).body.status.phase === 'Running')
+  await request('PUT', 'secrets/rotated', secret('new'))
+  t.equal(await until('it logs', async () => (await request('GET', 'pods/reader/log')).text || false), '2000 440\n')
+})
+
 t.test('a stopped cluster leaves no container, and restarts with its runtime and its claim', async (t) => {
   const running = familyOf(process.pid).filter(({ command }) => /^(nginx|postgres|\/pause)|redis-server/.test(command))
   t.ok(running.length >= 8)

@@ -97,6 +97,15 @@ t.test('seccomp', async (t) => {
   t.match(await output('mkdir /x', { security }), /Operation not permitted/)
 })
 
+t.test('AppArmor is enforced or refused', async (t) => {
+  const security = { appArmor: { type: 'RuntimeDefault' }, addCapabilities: ['SYS_ADMIN'] }
+  const script = 'cat /proc/self/attr/current; mount -t tmpfs tmpfs /tmp 2>&1'
+  const support = (await runtime.info()).features.appArmor
+  if (support !== true) return void (await t.rejects(start(script, { security }), { message: support }))
+  t.match(await output(script, { security }), /^troupe-default \(enforce\).*denied/s)
+  await t.rejects(start('true', { security: { appArmor: { type: 'Localhost', localhostRef: 'absent' } } }), /not found absent/)
+})
+
 t.test('namespaces and sysctls', async (t) => {
   const sandbox = await pod({ ...pidMode('pod'), sysctls: { 'kernel.shm_rmid_forced': '1', 'net.ipv4.tcp_keepalive_time': '77' } })
   t.equal(await output('cd /proc; cat 1/comm sys/kernel/shm_rmid_forced sys/net/ipv4/tcp_keepalive_time', { sandbox }), 'pause\n1\n77')

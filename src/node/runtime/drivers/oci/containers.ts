@@ -9,6 +9,7 @@ import type { PodNetwork } from '../../../network/drivers/pod-network.js'
 import type { ContainerConfig, ExecOptions, Mount, SandboxConfig } from '../../runtime.js'
 import { type ContainerEntry, ContainerTable, createMessageFile, type ExecProcess, type SandboxEntry } from '../container-table.js'
 import { killTree } from '../processes.js'
+import { appArmorProfile } from './apparmor.js'
 import { Bundle } from './bundle.js'
 import { containerProcess, signalNumber } from './container-process.js'
 import { type EngineProcess, engineCommand, isRunning, startEngine, stateDirectory } from './engine.js'
@@ -34,6 +35,8 @@ interface BundledEntry extends ContainerEntry {
 interface OciEntry extends BundledEntry {
   readonly spec: OciProcess
   readonly mounting: readonly string[]
+  /** File capabilities of the image that could not be restored. */
+  readonly imageWarnings: readonly string[]
   engine?: EngineProcess
 }
 
@@ -102,13 +105,14 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
   async #prepare(entry: BundledEntry): Promise<OciEntry> {
     const host = this.#host
     const { config, sandbox, bundle } = entry
-    const { image, rootfs } = await bundle.useImage(entry.imageId)
+    const { image, rootfs, warnings } = await bundle.useImage(entry.imageId)
     // With a single gid, root cannot join the other groups that images such as Alpine list it in.
     const security = host.gidCount > 1 ? config.security : { ...config.security, supplementalGroupsPolicy: 'Strict' as const }
     const { user, home } = resolveUser(rootfs, image.config.user, security)
     requireMapped(host, user)
     const stopSignal = String(signalNumber(config.stopSignal || image.config.stopSignal || 'SIGTERM'))
-    const spec = processOf(host, config, image.config, { user, home, hostname: sandbox.config.hostname })
+    const apparmorProfile = await appArmorProfile(host, security)
+    const spec = { apparmorProfile, ...processOf(host, config, image.config, { user, home, hostname: sandbox.config.hostname }) }
     const readOnly = security.readOnlyRootFilesystem
     const binds: Mount[] = [
       ...(readOnly ? image.config.volumes.map((path, index) => bundle.writableDirectory(rootfs, path, index)) : []),
@@ -122,7 +126,7 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const whole = containerSpec(config, spec, this.#namespacesOf(entry), mountsOf(host, config, group, binds))
     const hooks = mountHooks(host, config, join(bundle.path, 'rootfs'))
     writeFileSync(join(bundle.path, 'config.json'), JSON.stringify({ ...whole, hooks }), { mode: 0o600 })
-    return { ...entry, config: { ...config, stopSignal }, user, spec, mounting }
+    return { ...entry, config: { ...config, stopSignal }, user, spec, mounting, imageWarnings: warnings }
   }
 
   #namespacesOf({ config, sandbox }: BundledEntry): OciNamespace[] {
@@ -168,7 +172,8 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     return this.containers.get(id)?.bundle.writtenBytes() ?? 0
   }
 
-  protected override explainFailure(logTail: string): string {
+  protected override explainFailure({ imageWarnings }: OciEntry, logTail: string): string {
+    if (imageWarnings.length && /permission denied|not permitted/i.test(logTail)) return imageWarnings.join('\n')
     const changedIds = /chown|ownership|set(e|re|res)?[ug]id|(set|init) ?groups|failed switching to/i.test(logTail)
     return this.#host.uidCount === 1 && changedIds ? `The container tried to use another user or group, but ${noSubordinateIds}.` : ''
   }

@@ -2,6 +2,7 @@
 import { release } from 'node:os'
 import type { RuntimeFeatures, RuntimeInfo } from '../../runtime.js'
 import { describeMachine } from '../machine.js'
+import { appArmorSupport } from './apparmor.js'
 import type { Host } from './host.js'
 import { noSubordinateIds } from './users.js'
 
@@ -21,7 +22,7 @@ export function featuresOf(host: Host): RuntimeFeatures {
     noNewPrivileges: true,
     readOnlyRootFilesystem: true,
     seccomp: true,
-    appArmor: 'the oci runtime does not apply AppArmor profiles',
+    appArmor: appArmorSupport(host),
     seLinux: 'the oci runtime does not label containers or volumes for SELinux',
     sysctls: true,
     userNamespaces: 'the oci runtime does not create a user namespace per pod',

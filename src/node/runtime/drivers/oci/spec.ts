@@ -18,6 +18,7 @@ export interface OciProcess {
   readonly user: { readonly uid: number; readonly gid: number; readonly additionalGids: readonly number[] }
   readonly capabilities: Readonly<Record<'bounding' | 'effective' | 'permitted', readonly string[]>>
   readonly noNewPrivileges: boolean
+  readonly apparmorProfile?: string | undefined
   readonly oomScoreAdj: number
 }
 
