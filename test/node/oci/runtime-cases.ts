@@ -187,6 +187,15 @@ t.test('exec, attach, terminals and port-forward', async (t) => {
   t.has(await drain(attached), { code: 0, stdout: 'got this\n' })
 })
 
+t.test('commands that exit at once', { timeout: 100_000 }, async (t) => {
+  const id = await start('sleep 999')
+  const command = ['sh', '-c', 'echo out; exit 2']
+  const both = () => [runtime.execSync(id, command, 0), runtime.exec(id, { command, stdin: false, tty: false }).then(drain)]
+  const results = []
+  while (results.length < (probe.setup.engine === 'crun' ? 200 : 20)) results.push(...(await Promise.all([...both(), ...both()])))
+  t.same([...new Set(results.map(({ code, stdout }) => `${code} ${stdout}`))], ['2 out\n'])
+})
+
 t.test('resources', async (t) => {
   const hog = 'exec dd if=/dev/zero of=/dev/null bs=80M'
   const memoryLimitBytes = 40 * 2 ** 20

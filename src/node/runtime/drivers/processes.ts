@@ -73,15 +73,15 @@ export function exitOf(child: ChildProcess): Promise<{ code: number; signal?: nu
       ended = true
     }
     child.once('error', () => end(128))
-    const onExit = (code: number | null, signal: NodeJS.Signals | null) => {
+    const exited = (code: number | null, signal: NodeJS.Signals | null) => {
       const number = signal ? constants.signals[signal] : undefined
       const finish = () => (number === undefined ? end(code ?? 0) : end(128 + number, number))
       void outputClosed(child).then(finish)
-      setTimeout(finish, 300)
+      // setImmediate lets a busy event loop read the pipes once more.
+      setTimeout(() => setImmediate(finish), 300)
     }
-    // A short command can end before its start has been reported.
-    if (child.exitCode === null && child.signalCode === null) child.once('exit', onExit)
-    else onExit(child.exitCode, child.signalCode)
+    if (child.exitCode === null && child.signalCode === null) child.once('exit', exited)
+    else exited(child.exitCode, child.signalCode)
   })
 }
 

@@ -45,10 +45,12 @@ async function serveExec(hello: Extract<Hello, { type: 'exec' }>, socket: Socket
     sendFrame(socket, { type: 'exit', code })
     socket.end()
   })
-  socket.once('close', () => {
+  const hangUp = () => {
     child.stdin?.end()
     if (hello.tty && child.exitCode === null) kill()
-  })
+  }
+  if (socket.closed) hangUp()
+  else socket.once('close', hangUp)
   return ({ header, payload }) => {
     switch (header['type']) {
       case 'stdin':
