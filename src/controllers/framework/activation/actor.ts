@@ -111,7 +111,6 @@ function watch(context: Context, client: Client, group: readonly [Matches, ...Ma
     log,
     problem: (key, message) => context.problem?.(key, message),
     signal,
-    problem: (key, message) => context.problem?.(key, message),
     sink: {
       listing() {},
       bookmark() {},
