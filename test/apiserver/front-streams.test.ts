@@ -228,7 +228,7 @@ t.test('proxies', async (t) => {
   t.test('what is no HTTP is not handed on', async (t) => {
     t.match(await world.request('GET', `${pods}/p:8081/proxy/`), {
       status: 503,
-      json: { message: 'error trying to reach service: Cannot read the answer: a header is malformed' },
+      json: { message: 'error trying to reach service: Cannot read the response: a header is malformed' },
     })
   })
 
