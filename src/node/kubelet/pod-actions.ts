@@ -196,6 +196,7 @@ export async function startContainer(
   }
   if (!image) return { type: 'container-failed', name, reason: 'ContainerCreating', message: '' }
   if (image.standIn) say('StandInImage', image.standIn)
+  for (const warning of image.warnings ?? []) parts.recorder.event(containerReference(state, name), 'Warning', 'ImageIncomplete', warning)
   let id: string
   try {
     const sources = { ...sourcesOf(parts, state, ground), services: await reachableServices(parts, info) }

@@ -326,6 +326,8 @@ export interface PulledImage {
   readonly user?: number | string
   /** What runs in place of the image, for the pod's events. Absent for real images. */
   readonly standIn?: string
+  /** What could not be unpacked, such as file capabilities. Each becomes a Warning event. */
+  readonly warnings?: readonly string[]
 }
 
 export interface PullOptions {

@@ -41,6 +41,8 @@ t.test('exit codes, messages and start errors', async (t) => {
 })
 
 t.test("the image's configuration", async (t) => {
+  t.match(await runtime.pullImage('app', [], { policy: 'Never' }), { id: /app@sha256:/, user: 'app', warnings: [] })
+  await t.rejects(runtime.pullImage('absent', [], { policy: 'Never' }), { code: 'ErrImageNeverPull' })
   t.equal(await output('', { ...app, command: [] }), 'entry cmd')
   t.equal(await output('', { ...app, command: [], args: ["it's $A"] }), "entry it's $A")
   const id = await start('trap "exit 7" USR1; echo $A $B $PWD; sleep 999 & wait', { ...app, env: [{ name: 'B', value: 'pod' }] })

@@ -217,8 +217,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
       afterExit()
       log.close()
       const reason = entry.outOfMemory || (code !== 0 && group?.hasKilled()) ? 'OOMKilled' : code === 0 ? 'Completed' : 'Error'
-      const message =
-        terminationMessage(config, messageFileOf(entry), log, code) || (code === 0 ? '' : this.explainFailure(entry, log.tail()))
+      const message = terminationMessage(config, messageFileOf(entry), log, code) || (code === 0 ? '' : this.explainFailure(log.tail()))
       this.settle(entry, {
         type: 'exited',
         startedAt,
@@ -232,7 +231,7 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   }
 
   /** A termination message for a failed container that left none, given the end of its log. */
-  protected explainFailure(_entry: Entry, _logTail: string): string {
+  protected explainFailure(_logTail: string): string {
     return ''
   }
 

@@ -35,8 +35,6 @@ interface BundledEntry extends ContainerEntry {
 interface OciEntry extends BundledEntry {
   readonly spec: OciProcess
   readonly mounting: readonly string[]
-  /** File capabilities of the image that could not be restored. */
-  readonly imageWarnings: readonly string[]
   engine?: EngineProcess
 }
 
@@ -105,7 +103,7 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
   async #prepare(entry: BundledEntry): Promise<OciEntry> {
     const host = this.#host
     const { config, sandbox, bundle } = entry
-    const { image, rootfs, warnings } = await bundle.useImage(entry.imageId)
+    const { image, rootfs } = await bundle.useImage(entry.imageId)
     // With a single gid, root cannot join the other groups that images such as Alpine list it in.
     const security = host.gidCount > 1 ? config.security : { ...config.security, supplementalGroupsPolicy: 'Strict' as const }
     const { user, home } = resolveUser(rootfs, image.config.user, security)
@@ -126,7 +124,7 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const whole = containerSpec(config, spec, this.#namespacesOf(entry), mountsOf(host, config, group, binds))
     const hooks = mountHooks(host, config, join(bundle.path, 'rootfs'))
     writeFileSync(join(bundle.path, 'config.json'), JSON.stringify({ ...whole, hooks }), { mode: 0o600 })
-    return { ...entry, config: { ...config, stopSignal }, user, spec, mounting, imageWarnings: warnings }
+    return { ...entry, config: { ...config, stopSignal }, user, spec, mounting }
   }
 
   #namespacesOf({ config, sandbox }: BundledEntry): OciNamespace[] {
@@ -172,8 +170,7 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     return this.containers.get(id)?.bundle.writtenBytes() ?? 0
   }
 
-  protected override explainFailure({ imageWarnings }: OciEntry, logTail: string): string {
-    if (imageWarnings.length && /permission denied|not permitted/i.test(logTail)) return imageWarnings.join('\n')
+  protected override explainFailure(logTail: string): string {
     const changedIds = /chown|ownership|set(e|re|res)?[ug]id|(set|init) ?groups|failed switching to/i.test(logTail)
     return this.#host.uidCount === 1 && changedIds ? `The container tried to use another user or group, but ${noSubordinateIds}.` : ''
   }

@@ -55,7 +55,7 @@ export function describeRuntime(host: Host): RuntimeInfo {
 export function hostWarnings(host: Host): string[] {
   const limits = missingLimits(host)
   return [
-    ...(limits ? [`CPU limits: ${limits}`] : []),
+    ...(limits ? [`full resource limits: ${limits}`] : []),
     ...(host.overlayOptions ? [] : ['overlayfs: it does not work in the data directory, so each container copies its image']),
   ]
 }

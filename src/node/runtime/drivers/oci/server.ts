@@ -55,8 +55,10 @@ async function main(options: OciServerOptions): Promise<void> {
 async function pullImage(images: ImageStore, reference: string, options: PullOptions = { policy: 'IfNotPresent' }): Promise<PulledImage> {
   try {
     const { id, repoDigests, size, config } = await images.pull(reference, { ...options, unpack: true })
+    const lease = await images.acquire(id)
+    await lease.release()
     const [user = ''] = config.user.split(':')
-    return { id: repoDigests[0] ?? id, sizeBytes: size, user: /^\d*$/.test(user) ? Number(user) : user }
+    return { id: repoDigests[0] ?? id, sizeBytes: size, user: /^\d*$/.test(user) ? Number(user) : user, warnings: lease.warnings }
   } catch (error) {
     if (error instanceof CodedError && ['InvalidImageName', 'ErrImageNeverPull'].includes(error.code)) throw error
     throw new CodedError('ImagePull', messageOf(error))
