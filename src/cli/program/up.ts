@@ -1,6 +1,12 @@
 /** Options of `troupe up`. */
-import type { Command } from 'commander'
+import { type Command, InvalidArgumentError } from 'commander'
 import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
+
+/** Checked while parsing, so that a typing error is reported before --restore writes anything. */
+function runtimes(text: string): string {
+  if (text === 'auto' || text.split(',').every((name) => ['oci', 'process', 'sim'].includes(name.trim()))) return text
+  throw new InvalidArgumentError('Allowed choices are process, sim, auto, oci, or a list such as oci,process.')
+}
 
 export function addUp(program: Command, run: Run): void {
   program
@@ -11,6 +17,7 @@ export function addUp(program: Command, run: Run): void {
     .option(
       '--runtime <list>',
       'Container runtime: oci, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci',
+      runtimes,
       'auto',
     )
     .option('--port <port>', 'API server port; 0 reuses the previous port or picks a free one', integer, 0)
