@@ -35,7 +35,7 @@ export async function inject(stage: Stage, fault: Fault, { id, random, signal, o
   }
   if (fault.type === 'kill' || fault.type === 'restart-storm') {
     const kill = (actor: string): void => {
-      stage.kill(actor, `killed by the plan (${id})`)
+      if (stage.kill(actor, `killed by the plan (${id})`) === false) return
       acted(actor, (counts.get(actor) ?? 0) + 1)
     }
     const storms = chosen.map((actor) => (fault.type === 'kill' ? kill(actor) : storm(stage, { actor, ...fault, kill, signal })))

@@ -6,6 +6,7 @@
  * Invariants: 1. when the run is over, however it ended, no fault of it is in force. 2. a step's fault is not put in force
  * again before it is healed.
  */
+
 import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { createRandom, type Random } from '../base/random.js'
@@ -15,7 +16,9 @@ import { checkPlan, type Judgement } from './check-plan.js'
 import { type Injection, inject } from './injection.js'
 import type { Plan, Probe, ProbePhase, Step } from './plan.js'
 import { look } from './probes.js'
+import { RecoveryCheck } from './recovery.js'
 import type { ChaosEvent, ChaosResult, ProbeResult, Recovery, StepResult, Verdict } from './result.js'
+import { shortfallOf } from './shortfall.js'
 import type { Stage, StageEvent } from './stage.js'
 import { startWorkload, type Workload, type WorkloadOptions, type WorkloadResult } from './workload.js'
 
@@ -27,6 +30,8 @@ export interface RunOptions {
   readonly workload?: WorkloadOptions | false
   /** Whether steps may have nothing to act on, as in a plan that was drawn; default false: such a run proves nothing. */
   readonly mayIdle?: boolean
+  /** Whether to check the Kubernetes invariants and wait for convergence on a live cluster; default true. */
+  readonly checks?: boolean
 }
 
 /** Carries the plan out. Rejects, before anything starts, with code 'InvalidPlan' for one that this stage cannot carry out. */
@@ -47,11 +52,13 @@ class Run {
   readonly #options: RunOptions
   readonly #random: Random
   readonly #began: number
+  readonly #recovery: RecoveryCheck
   readonly #over = new AbortController()
   readonly #events: ChaosEvent[] = []
   readonly #reasons: string[] = []
   readonly #live = new Map<string, { readonly injection: Injection; readonly step: Step }>()
-  readonly #steps = new Map<string, { injections: number; hits: number }>()
+  /** The hits of each finished injection, by step. */
+  readonly #steps = new Map<string, number[]>()
   readonly #probes = new Map<string, { name: string; phase: ProbePhase; looks: number; failures: number; lastFound?: string }>()
   readonly #recoveries: { actor: string; atMs: number; ms?: number; reason: string }[] = []
   readonly #flows: Promise<void>[] = []
@@ -65,6 +72,7 @@ class Run {
   constructor(stage: Stage, plan: Plan, judgement: Judgement, options: RunOptions) {
     this.#stage = stage
     this.#plan = plan
+    this.#recovery = new RecoveryCheck(stage)
     this.#judgement = judgement
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
@@ -89,6 +97,7 @@ class Run {
       this.#reasons.push(messageOf(error))
     } finally {
       await this.#healAll()
+      this.#recovery.stop()
       listening.cancel()
       signal?.removeEventListener('abort', stop)
       this.#stage.signal?.removeEventListener('abort', gone)
@@ -101,11 +110,13 @@ class Run {
       startedAt,
       lengthMs: this.#now(),
       events: this.#events,
-      steps: [...this.#steps].map(([name, counts]): StepResult => ({ name, ...counts })),
+      steps: [...this.#steps].map(([name, hits]): StepResult => ({ name, injections: hits.length, hits: hits.reduce((a, b) => a + b, 0) })),
       probes: [...this.#probes.values()] as ProbeResult[],
       recoveries: this.#recoveries as Recovery[],
       ...(workload ? { workload } : {}),
       verdict,
+      preexisting: this.#recovery.preexisting,
+      warnings: [...this.#plan.steps.flatMap((step) => shortfallOf(step, this.#steps.get(step.name) ?? [])), ...this.#recovery.warnings()],
     }
   }
 
@@ -117,13 +128,14 @@ class Run {
       this.#abort('the cluster was not healthy before the plan started')
       return undefined
     }
+    if (this.#stage.monitor && this.#options.checks !== false) await this.#recovery.start()
     const run = `${Math.floor(clock.now() / 1000).toString(36)}-${this.#random.below(36 ** 4).toString(36)}`
     const { workload: wanted } = this.#options
     const workload =
       wanted === false ? undefined : startWorkload({ clock, transports: https ? [transport, https] : [transport] }, run, wanted)
     this.#tell({ type: 'phase', phase: 'during' })
     for (const step of this.#plan.steps) {
-      this.#steps.set(step.name, { injections: 0, hits: 0 })
+      this.#steps.set(step.name, [])
       this.#flow(step.when ? this.#onTrigger(step) : this.#byTime(step))
     }
     for (const probe of this.#plan.probes) if (probe.phases.includes('during')) this.#flow(this.#keepLooking(probe))
@@ -139,10 +151,8 @@ class Run {
   async #settle(workload: Workload | undefined): Promise<WorkloadResult | undefined> {
     const { clock } = this.#stage
     const deadline = clock.monotonic() + this.#plan.settleMs
-    const missing = (): string[] => this.#stage.actors().flatMap(({ name, running }) => (running ? [] : [name]))
     const isGone = (): boolean => this.#stage.signal?.aborted === true
-    while (missing().length > 0 && clock.monotonic() < deadline && !isGone()) await sleep(clock, settlePollMs)
-    if (missing().length > 0) this.#reasons.push(`actors did not recover within ${this.#plan.settleMs} ms: ${missing().join(', ')}`)
+    for (const problem of await this.#awaitRecovery(workload, deadline)) this.#reasons.push(problem)
     const left = () => Math.max(1_000, deadline - clock.monotonic())
     await workload?.stop()
     if (isGone()) return undefined
@@ -152,9 +162,31 @@ class Run {
     })
     this.#tell({ type: 'phase', phase: 'after' })
     for (const probe of this.#plan.probes) if (probe.phases.includes('after')) await this.#mustHold(probe, 'after', left())
+    const violations = this.#recovery.violations()
+    this.#reasons.push(...violations)
+    this.#failed ||= violations.length > 0
     for (const lost of result?.lost ?? []) this.#reasons.push(`lost: ${lost}`)
     if (result && result.acknowledged === 0 && this.#aborted === '') this.#reasons.push('no write was acknowledged')
     return result
+  }
+
+  /** Resolves with what is still wrong at the deadline. The workload keeps writing, so that an outage is measured to its end. */
+  async #awaitRecovery(workload: Workload | undefined, deadline: number): Promise<string[]> {
+    const { clock, signal } = this.#stage
+    const healedAt = clock.monotonic()
+    while (!signal?.aborted) {
+      const isCancelled = this.#options.signal?.aborted === true
+      if (isCancelled) this.#aborted ||= 'the run was cancelled'
+      const problems = isCancelled ? [] : await this.#recovery.unconverged()
+      const missing = await this.#recovery.missingActors()
+      if (missing.length > 0) problems.unshift(`actors did not recover within ${this.#plan.settleMs} ms: ${missing.join(', ')}`)
+      const cannotWrite = !isCancelled && workload?.acknowledgedSince(healedAt) === false
+      if (cannotWrite) problems.push('no write was acknowledged after the faults were healed')
+      if (problems.length === 0 || clock.monotonic() >= Math.max(deadline, cannotWrite ? healedAt + 1_000 : 0)) return problems
+      await sleep(clock, settlePollMs)
+    }
+    this.#aborted ||= 'the cluster was stopped'
+    return []
   }
 
   #verdict(workload: WorkloadResult | undefined): Verdict {
@@ -162,7 +194,7 @@ class Run {
     const failed = this.#failed || (workload?.lost.length ?? 0) > 0 || (this.#reasons.length > 0 && this.#aborted === '')
     if (failed) return { outcome: 'failed', within, reasons: this.#reasons }
     if (this.#aborted !== '') return { outcome: 'aborted', within, reasons: [this.#aborted, ...this.#reasons] }
-    const idle = [...this.#steps].filter(([, { hits }]) => hits === 0).map(([name]) => `step "${name}" never took effect`)
+    const idle = [...this.#steps].filter(([, hits]) => !hits.some(Boolean)).map(([name]) => `step "${name}" never took effect`)
     return idle.length > 0 && !this.#options.mayIdle
       ? { outcome: 'inconclusive', within, reasons: idle }
       : { outcome: 'passed', within, reasons: [] }
@@ -222,7 +254,6 @@ class Run {
   /** Puts a step's fault in force and heals it when its time is over. */
   async #once(step: Step): Promise<void> {
     const id = `${this.#plan.name}/${step.name}/${++this.#ids}`
-    const counts = this.#steps.get(step.name) ?? { injections: 0, hits: 0 }
     let acted = false
     const onHit = (): void => {
       if (!acted) this.#tell({ type: 'acted', step: step.name, id })
@@ -230,7 +261,6 @@ class Run {
     }
     const { signal } = this.#over
     const injection = await inject(this.#stage, step.fault, { id, random: this.#random.fork(id), signal, onHit })
-    counts.injections++
     this.#tell({ type: 'injected', step: step.name, id, fault: step.fault, actors: injection.actors })
     this.#live.set(id, { injection, step })
     if (!catalogue[step.fault.type].lasts) return this.#heal(id)
@@ -244,8 +274,7 @@ class Run {
     this.#live.delete(id)
     const { injection, step } = live
     const hits = await injection.heal()
-    const counts = this.#steps.get(step.name)
-    if (counts) counts.hits += hits
+    this.#steps.get(step.name)?.push(hits)
     this.#tell({ type: 'healed', step: step.name, id, hits })
   }
 
@@ -273,10 +302,11 @@ class Run {
   }
 
   async #keepLooking(probe: Probe): Promise<void> {
+    const endMs = this.#now() + this.#plan.durationMs
     while (!this.#ended) {
       const found = await look(this.#stage, probe)
       this.#looked(probe, 'during', found)
-      if (found !== undefined && probe.tolerance === 0 && probe.abort) {
+      if (found !== undefined && probe.abort && this.#exceedsTolerance(probe, endMs)) {
         this.#reasons.push(`probe "${probe.name}" failed: ${found}`)
         this.#failed = true
         return this.#abort(`probe "${probe.name}" failed`)
@@ -286,6 +316,12 @@ class Run {
     const { looks, failures, lastFound } = this.#probes.get(`${probe.name}/during`) ?? { looks: 0, failures: 0 }
     if (looks === 0 || failures / looks <= probe.tolerance) return
     this.#reasons.push(`probe "${probe.name}" failed ${failures} of ${looks} checks: ${lastFound}`)
+  }
+
+  /** Whether the probe fails even if all its remaining checks pass. */
+  #exceedsTolerance({ name, everyMs, tolerance }: Probe, endMs: number): boolean {
+    const { looks = 0, failures = 0 } = this.#probes.get(`${name}/during`) ?? {}
+    return failures > tolerance * (looks + Math.max(0, Math.floor((endMs - this.#now()) / everyMs)))
   }
 
   #looked({ name }: Probe, phase: ProbePhase, found: string | undefined): void {
@@ -346,7 +382,8 @@ class Run {
 
   #happened({ type, actor, reason }: StageEvent): void {
     this.#tell({ type: 'actor', event: type, actor, ...(reason === undefined ? {} : { reason }) })
-    if (type === 'degraded') this.#reasons.push(`"${actor}" is degraded: ${reason ?? 'too many restarts'}`)
+    if (type === 'degraded' && !this.#recovery.wasDown(actor))
+      this.#reasons.push(`"${actor}" is degraded: ${reason ?? 'too many restarts'}`)
     const open = this.#recoveries.findLast((recovery) => recovery.actor === actor && recovery.ms === undefined)
     // A start that failed is no second death: it is away all the time.
     if (type === 'ended' && !open) this.#recoveries.push({ actor, atMs: this.#now(), reason: reason ?? '' })
@@ -356,6 +393,7 @@ class Run {
   #tell(event: Unstamped<ChaosEvent>): void {
     const stamped = { atMs: this.#now(), ...event } as ChaosEvent
     this.#events.push(stamped)
+    this.#recovery.observe(stamped)
     this.#options.onEvent?.(stamped)
   }
 }
@@ -389,7 +427,10 @@ export class Injections {
     return injection.heal()
   }
 
-  async healAll(): Promise<void> {
-    await Promise.all([...this.#live.keys()].map((id) => this.heal(id)))
+  /** Resolves with the ids of the healed faults. */
+  async healAll(): Promise<string[]> {
+    const ids = [...this.#live.keys()]
+    await Promise.all(ids.map((id) => this.heal(id)))
+    return ids
   }
 }

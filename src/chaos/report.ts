@@ -24,6 +24,7 @@ export function reportHtml(result: ChaosResult, { checks = [], commands = [], me
     verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
   }</p></header>
 ${reasonList(verdict.reasons)}
+${listSection('Warnings', result.warnings)}${listSection('Broken before the run', result.preexisting)}
 <section class="cards">${cards(result)}</section>
 ${checks.length > 0 ? checksSection(checks) : ''}
 <section><h2>Timeline</h2>${timelineChart(bandsOf(result), lengthMs)}</section>
@@ -48,6 +49,10 @@ function reasonList(reasons: readonly string[]): string {
   return rest.length === 0
     ? list(reasons)
     : `${list(reasons.slice(0, reasonsShown))}<details class="inline"><summary>and ${rest.length} more</summary>${list(rest)}</details>`
+}
+
+function listSection(title: string, items: readonly string[] = []): string {
+  return items.length > 0 ? `<section><h2>${title}</h2>${reasonList(items)}</section>` : ''
 }
 
 function headline({ verdict, workload }: ChaosResult): string {

@@ -62,4 +62,8 @@ export interface ChaosResult {
   readonly recoveries: readonly Recovery[]
   readonly workload?: WorkloadResult
   readonly verdict: Verdict
+  /** What was already broken before the plan. It does not affect the verdict. */
+  readonly preexisting?: readonly string[]
+  /** Steps that took effect fewer times than asked, and checks that could not be made. */
+  readonly warnings?: readonly string[]
 }

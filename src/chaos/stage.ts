@@ -2,9 +2,11 @@
  * The Stage port: what a plan is carried out on, a live cluster of threads or a simulated one. src/cluster/chaos.ts and
  * src/sim/chaos-stage.ts implement it.
  */
+
 import type { Clock } from '../base/clock.js'
 import type { Transport } from '../client/transport.js'
 import type { FaultHost } from '../kernel/host.js'
+import type { ClusterMonitor } from './live-checks.js'
 import type { StageActor, StageName } from './vocabulary.js'
 
 /** Something that happened to an actor. */
@@ -21,8 +23,12 @@ export interface Stage {
   actors(): readonly StageActor[]
   /** The store replica that leads now; undefined when there is none. */
   leader(): Promise<string | undefined>
-  /** Ends an actor as a crash would. Nothing happens when it does not run. */
-  kill(actor: string, message: string): void
+  /** Ends an actor as a crash would. Returns false if it is known that nothing was running. */
+  kill(actor: string, message: string): boolean | undefined
+  /** Whether the actor's event loop responds. */
+  responds?(actor: string): Promise<boolean>
+  /** Starts checking the Kubernetes invariants. Absent in the simulator, where the scenario checks them. */
+  monitor?(): Promise<ClusterMonitor>
   readonly faults: FaultHost
   onEvent(listener: (event: StageEvent) => void): { cancel(): void }
   /** Aborted when the cluster is being stopped: nobody comes back then. Absent: it is not. */

@@ -38,12 +38,15 @@ export interface WorkloadResult {
 }
 
 export interface Workload {
+  /** Whether a write was acknowledged at or after this monotonic time. */
+  acknowledgedSince(ms: number): boolean
   /** Ends the writing; resolves when the last write has its outcome. */
   stop(): Promise<void>
   /** Reads all back. Rejects when that cannot be done within `timeoutMs`. */
   verify(timeoutMs: number): Promise<WorkloadResult>
 }
 
+export const workloadLabel = 'troupe.dev/chaos'
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const keysPerWriter = 4
 const writeTimeoutMs = 10_000
@@ -112,6 +115,7 @@ export function startWorkload(
   const done = Promise.all(Array.from({ length: writers }, (_, i) => writer(i + 1)))
 
   return {
+    acknowledgedSince: (since) => writes.some(({ outcome, atMs, ms }) => outcome === 'acknowledged' && began + atMs + ms >= since),
     async stop() {
       stopped = true
       await done
@@ -131,7 +135,7 @@ function send(transport: Transport, { name, exists }: Key, value: string, run: s
   const encode = (object: unknown) => new TextEncoder().encode(JSON.stringify(object))
   const options = { timeoutMs: writeTimeoutMs }
   if (!exists) {
-    const body = encode({ metadata: { name, labels: { 'troupe.dev/chaos': run } }, data: { value } })
+    const body = encode({ metadata: { name, labels: { [workloadLabel]: run } }, data: { value } })
     return transport.request({ method: 'POST', path: configMaps, headers, body }, options)
   }
   const patch = { ...headers, 'content-type': 'application/merge-patch+json' }
@@ -177,13 +181,15 @@ function summarize(writes: readonly Write[], keys: readonly Key[], stored: Reado
   const count = (outcome: Write['outcome']) => writes.filter((write) => write.outcome === outcome).length
   const acknowledgements = writes.filter(({ outcome }) => outcome === 'acknowledged').map(({ atMs, ms }) => atMs + ms)
   acknowledgements.sort((a, b) => a - b)
-  const gaps = acknowledgements.map((at, i) => at - (acknowledgements[i - 1] ?? 0))
+  // An outage that never ended lasts until the last attempt.
+  const endMs = writes.reduce((last, { atMs, ms }) => Math.max(last, atMs + ms), 0)
+  const gaps = [...acknowledgements, endMs].map((at, i) => at - (acknowledgements[i - 1] ?? 0))
   return {
     writes,
     acknowledged: count('acknowledged'),
     refused: count('refused'),
     unknown: count('unknown'),
     lost,
-    longestGapMs: Math.round(Math.max(0, ...gaps)),
+    longestGapMs: Math.round(gaps.reduce((longest, gap) => Math.max(longest, gap), 0)),
   }
 }

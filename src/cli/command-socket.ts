@@ -3,19 +3,23 @@
  *
  *   GET  /status             ClusterStatus
  *   GET  /actors             ActorInfo[]
- *   POST /actors/NAME/kill   204; 404 when there is no such actor
+ *   POST /actors/NAME/kill   204; 200 {killed: false} when it was not running; 404 when there is no such actor
  *   POST /chaos              carries the plan in the body out: a line of JSON an event, at last the result; ends with its caller
  *   POST /chaos/install       204 when the kinds of chaos are served
+ *   POST /chaos/heal         the names of the plans and faults that were stopped
+ *   POST /journal            see journal-socket.ts
  *   GET  /trace?ms=MS        a trace of so many milliseconds from now on, as NDJSON
  *   .../store/...            what cli/store-socket.ts lists
  *   POST /down               204 when the cluster has begun to stop
  */
+
 import { once } from 'node:events'
 import { chmod, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { ActorInfo, Cluster } from '../index.js'
 import { formatHeader, formatRecord } from '../trace/file.js'
+import { streamJournal } from './journal-socket.js'
 import { serveStore } from './store-socket.js'
 
 export interface ClusterStatus {
@@ -47,10 +51,12 @@ export async function serveCommands(
     if (route === 'GET /actors') return void send(200, await cluster.actors())
     const kill = /^POST \/actors\/([^/]+)\/kill$/.exec(route)
     if (kill) {
-      await cluster.kill(decodeURIComponent(kill[1] ?? ''))
-      return void send(204)
+      const killed = await cluster.kill(decodeURIComponent(kill[1] ?? ''))
+      return void (killed ? send(204) : send(200, { killed }))
     }
     if (route === 'POST /chaos') return streamChaos(cluster, request, response)
+    if (route === 'POST /chaos/heal') return void send(200, await cluster.chaos.healAll())
+    if (route === 'POST /journal') return streamJournal(cluster, request, response)
     if (route === 'POST /chaos/install') {
       await cluster.chaos.install()
       return void send(204)

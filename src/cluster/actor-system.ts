@@ -1,4 +1,5 @@
 /** The thread host, the supervision tree, and the actor through which the main thread sends messages. */
+
 import { CodedError } from '../base/errors.js'
 import { createRandom } from '../base/random.js'
 import { createHttpTransport } from '../client/drivers/http.js'
@@ -11,12 +12,14 @@ import { activatingFaults, createSupervisor, type SupervisionEvent, type Supervi
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
 import { type ClusterChaos, createClusterChaos, createThreadStage } from './chaos.js'
+import { openHealedFile } from './drivers/healed-file.js'
 import { exitCode, httpStatus } from './drivers/probes.js'
 import { entryOf } from './entries.js'
+import { Journal } from './journal.js'
 import type { ClusterOptions, ClusterSettings } from './options.js'
 import { sparesOf, withPlacement } from './placement.js'
 import type { Prepared } from './surroundings.js'
-import { topology } from './topology.js'
+import { replicaNames, topology } from './topology.js'
 import { createTraceFeed, type TraceFeed } from './trace-feed.js'
 
 export interface ActorSystem {
@@ -30,6 +33,7 @@ export interface ActorSystem {
   readonly https: Transport
   readonly traces: TraceFeed
   readonly chaos: ClusterChaos
+  readonly journal: Journal
   close(): Promise<void>
 }
 
@@ -48,18 +52,28 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const { onLog, hangMs, seed = randomSeed(), spares } = options
   const clock = createSystemClock()
   const tree = withPlacement(topology(settings, surroundings), settings, options)
+  const journal = new Journal()
   const host = createThreadHost({
     entryOf,
     seed,
     watchdog: { hangMs },
     heapMiBDefault: 512,
     spares: sparesOf(tree, spares),
-    oversight: { onEvent: config.onHostEvent },
-    ...(onLog ? { onLog } : {}),
+    oversight: {
+      onEvent(event) {
+        journal.event(event)
+        config.onHostEvent(event)
+      },
+    },
+    onLog(record) {
+      journal.log(record)
+      onLog?.(record)
+    },
   })
   const traces = createTraceFeed(host, settings.name)
   const { context, leave } = await joinMainThread(host)
   const onEvent = (event: SupervisionEvent): void => {
+    journal.event(event)
     config.onSupervisionEvent(event)
     stage.supervised(event)
   }
@@ -72,6 +86,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     context,
     clock,
     supervisor: () => supervisor,
+    replicas: replicaNames(settings.replicas),
     faults: activatingFaults(host, supervisor),
     transport,
     https,
@@ -84,6 +99,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     () => (isClosed ? undefined : stage),
     () => context,
     createRandom(`${seed}/chaos`),
+    openHealedFile(surroundings.directory),
   )
   const close = async (): Promise<void> => {
     await supervisor.stop()
@@ -91,9 +107,10 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     await leave()
     await host.close()
     traces.close()
+    journal.close()
     isClosed = true
   }
-  return { host, supervisor, context, transport, https, traces, chaos, close }
+  return { host, supervisor, context, transport, https, traces, chaos, journal, close }
 }
 
 /** Closes the host if it fails. */

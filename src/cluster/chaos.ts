@@ -2,15 +2,19 @@
  * Chaos on a live cluster: plans and single faults, on its threads. What faults there are is src/chaos/catalogue.ts's,
  * how a plan is carried out nemesis.ts's; here is the stage they stand on.
  */
+
 import type { Clock } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
+import { ActiveRuns } from '../chaos/active-runs.js'
 import type { Fault } from '../chaos/catalogue.js'
 import { checkFault } from '../chaos/check-plan.js'
-import { Injections, type RunOptions, runPlan } from '../chaos/nemesis.js'
+import { type ClusterMonitor, monitorCluster } from '../chaos/live-checks.js'
+import { Injections, type RunOptions } from '../chaos/nemesis.js'
 import { parseFault, parsePlan, parsePlanText } from '../chaos/parse-plan.js'
 import type { Plan } from '../chaos/plan.js'
-import { installChaosKinds, startChaosController } from '../chaos/resources/controller.js'
+import { type ChaosController, installChaosKinds, startChaosController } from '../chaos/resources/controller.js'
+import { type HealedRecord, storedChaosIds } from '../chaos/resources/healed.js'
 import type { ChaosEvent, ChaosResult } from '../chaos/result.js'
 import type { Stage, StageEvent } from '../chaos/stage.js'
 import type { StageActor } from '../chaos/vocabulary.js'
@@ -18,6 +22,7 @@ import type { Transport } from '../client/transport.js'
 import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
 import type { SupervisionEvent, Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
+import { createStoreClient, type StoreClient } from '../store/client.js'
 import type { StoreProtocol } from '../store/protocol.js'
 import { createEventStream } from './event-stream.js'
 
@@ -38,6 +43,13 @@ export interface ClusterChaos {
   /** Ends a fault that was put in force; resolves with how often it acted. Rejects with code 'NoSuchFault'. */
   heal(id: string): Promise<number>
   /**
+   * Heals every fault and stops every plan and chaos object, without using the API server. The objects stay stopped after a restart,
+   * until their spec changes. Resolves with the names of what was stopped.
+   */
+  healAll(): Promise<string[]>
+  /** Starts the invariant and convergence checks of run(), for use with inject(). Call stop() on the result. */
+  monitor(): Promise<ClusterMonitor>
+  /**
    * Makes Chaos Mesh's kinds and ChaosPlan known to the API and carries out what is applied of them, as long as the cluster
    * runs; resolves when they are served. Idempotent. Rejects with code 'NotRunning'.
    */
@@ -48,6 +60,7 @@ export interface ThreadStageOptions {
   readonly context: Context
   readonly clock: Clock
   readonly supervisor: () => Supervisor | undefined
+  readonly replicas: readonly string[]
   readonly faults: FaultHost
   readonly transport: Transport
   readonly https: Transport
@@ -57,6 +70,8 @@ export interface ThreadStageOptions {
 }
 
 export interface ThreadStage extends Stage {
+  store(): StoreClient
+  monitor(): Promise<ClusterMonitor>
   /** The supervisors' news are handed in here. */
   supervised(event: SupervisionEvent): void
 }
@@ -67,8 +82,21 @@ const statusTimeoutMs = 500
 export function createThreadStage(options: ThreadStageOptions): ThreadStage {
   const { context, clock, supervisor, faults, transport, https, http, command, signal } = options
   const listeners = new Set<(event: StageEvent) => void>()
+  let client: StoreClient | undefined
+  const store = (): StoreClient => (client ??= createStoreClient(context, options.replicas))
   return {
     name: 'threads',
+    store,
+    monitor: () => monitorCluster(store(), clock, signal),
+    // A dormant actor has no incarnation.
+    responds: async (actor) =>
+      supervisor()
+        ?.incarnation(actor)
+        ?.health()
+        .then(
+          () => true,
+          () => false,
+        ) ?? isRunning(supervisor(), actor),
     clock,
     faults,
     transport,
@@ -89,7 +117,11 @@ export function createThreadStage(options: ThreadStageOptions): ThreadStage {
       )
       return found.find((status) => status?.role === 'leader')?.name
     },
-    kill: (actor, message) => void supervisor()?.kill(actor, message),
+    kill(actor, message) {
+      const wasAlive = isAlive(supervisor(), actor)
+      void supervisor()?.kill(actor, message)
+      return wasAlive
+    },
     onEvent(listener) {
       listeners.add(listener)
       return { cancel: () => void listeners.delete(listener) }
@@ -102,6 +134,15 @@ export function createThreadStage(options: ThreadStageOptions): ThreadStage {
   }
 }
 
+function isRunning(supervisor: Supervisor | undefined, actor: string): boolean {
+  return actorsOf(supervisor?.tree()).some(({ name, running }) => running && name === actor)
+}
+
+/** Whether a kill would end something: the actor is starting, running or dormant. */
+export function isAlive(supervisor: Supervisor | undefined, actor: string): boolean {
+  return supervisor?.incarnation(actor) !== undefined || isRunning(supervisor, actor)
+}
+
 /** The tree's workers, as plans know them. */
 function actorsOf(node: TreeNode | undefined): StageActor[] {
   if (!node) return []
@@ -110,10 +151,16 @@ function actorsOf(node: TreeNode | undefined): StageActor[] {
 }
 
 /** `context` is the actor that speaks for the cluster. */
-export function createClusterChaos(stage: () => Stage | undefined, context: () => Context | undefined, random: Random): ClusterChaos {
-  let installed: Promise<void> | undefined
+export function createClusterChaos(
+  stage: () => ThreadStage | undefined,
+  context: () => Context | undefined,
+  random: Random,
+  healed: HealedRecord,
+): ClusterChaos {
   let injections: Injections | undefined
-  const running = (): Stage => {
+  let controller: ChaosController | undefined
+  const runs = new ActiveRuns()
+  const running = (): ThreadStage => {
     const found = stage()
     if (!found) throw new CodedError('NotRunning', 'Cannot inject faults: the cluster is not running')
     return found
@@ -128,7 +175,7 @@ export function createClusterChaos(stage: () => Stage | undefined, context: () =
         events.push(event)
         options.onEvent?.(event)
       }
-      const result = runPlan(running(), plan, { ...options, onEvent }).finally(() => events.close())
+      const result = runs.run(running(), plan, { ...options, onEvent }).finally(() => events.close())
       result.catch(() => {})
       return { result, [Symbol.asyncIterator]: () => reading }
     },
@@ -143,14 +190,20 @@ export function createClusterChaos(stage: () => Stage | undefined, context: () =
       injections ??= new Injections(running(), random)
       return injections.heal(id)
     },
+    async healAll() {
+      const store = running().store()
+      const [, plans, faults = []] = await Promise.all([healed.add(controller?.activeIds() ?? []), runs.cancelAll(), injections?.healAll()])
+      // A fault can have hidden newer objects from the controller. With the store down, the known ones must do.
+      const [, late] = await Promise.all([healed.add(await storedChaosIds(store).catch(() => [])), runs.cancelAll()])
+      return [...plans, ...late, ...faults]
+    },
+    monitor: async () => running().monitor(),
     install: async () => {
       const [place, self] = [running(), context()]
       if (!self) throw new CodedError('NotRunning', 'Cannot install the chaos CRDs: the cluster is not running')
-      installed ??= installChaosKinds(self, place).then(() => startChaosController(self, place))
-      await installed.catch((error: unknown) => {
-        installed = undefined
-        throw error
-      })
+      // Each time, because a reset can delete the CRDs.
+      await installChaosKinds(self, place)
+      controller ??= startChaosController(self, place, runs, healed)
     },
   }
 }

@@ -1,7 +1,9 @@
 /** createCluster(). The calling thread holds the supervisor and the actor directory, and loads no component. */
+
 import { CodedError, messageOf } from '../base/errors.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { describeActors } from './actor-info.js'
+import { isAlive } from './chaos.js'
 import { readArgumentFile } from './drivers/argument-files.js'
 import { checkOptions } from './drivers/check-options.js'
 import { readManifests } from './drivers/manifests.js'
@@ -71,6 +73,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi): Cl
     chaos: started.chaos,
     store: started.store,
     events: lifecycle.events,
+    journal: (query) => started.journal.read(query),
     trace(options) {
       if (lifecycle.state === 'stopped') throw new CodedError('NotRunning', 'Cannot record the cluster: it is stopped')
       return started.traces.open(options)
@@ -80,12 +83,14 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi): Cl
   }
 }
 
-async function kill({ supervisor, traces }: Started, name: string): Promise<void> {
+async function kill({ supervisor, traces }: Started, name: string): Promise<boolean> {
   const names = supervisor.names()
   if (!names.includes(name))
     throw new CodedError('NoSuchActor', `Cannot kill "${name}": no actor of this name; there are ${names.join(', ')}`, {
       details: { names },
     })
+  if (!isAlive(supervisor, name)) return false
   traces.mark('fault', name, 'killed by request')
   await supervisor.kill(name, 'killed by request')
+  return true
 }

@@ -1,8 +1,10 @@
 /** The public interface of a running cluster. */
+
 import type { HostEvent } from '../kernel/host-insight.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import type { ActorInfo } from './actor-info.js'
 import type { ClusterChaos } from './chaos.js'
+import type { JournalEntry, JournalQuery } from './journal.js'
 import type { EtcdAccess } from './pki.js'
 import type { ClusterRuntime } from './runtime-preference.js'
 import type { ClusterStore } from './store.js'
@@ -39,8 +41,8 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly etcd?: EtcdAccess
   /** Lists the actors with their state, restarts and resource use. */
   actors(): Promise<ActorInfo[]>
-  /** Kills an actor and resolves when it is dead. Its supervisor restarts it. Throws 'NoSuchActor'. */
-  kill(name: string): Promise<void>
+  /** Kills an actor and resolves when it is dead, or with false if it was not running. Its supervisor restarts it. Throws 'NoSuchActor'. */
+  kill(name: string): Promise<boolean>
   /** Restarts an actor now, even a stopped or degraded one, and resolves when it is ready. Throws 'NoSuchActor'. */
   restart(name: string): Promise<void>
   /** Injects faults and runs chaos plans; see docs/guides/chaos.md. */
@@ -49,6 +51,8 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly store: ClusterStore
   /** Supervision events, from the moment the iteration begins. */
   readonly events: AsyncIterable<ClusterEvent>
+  /** The actors' last 5,000 log records and 5,000 supervision events, and with `follow` the new ones. */
+  journal(query?: JournalQuery): AsyncIterable<JournalEntry>
   /** Records the messages between actors until the signal is aborted or the iteration ends. Throws 'NotRunning'. */
   trace(options?: TraceOptions): TraceRecording
   /** Stops the cluster and removes its directory if it is ephemeral. Idempotent. */

@@ -45,6 +45,8 @@ export interface ExitReason {
   readonly type: 'shutdown' | 'killed' | 'crashed' | 'hung' | 'out-of-memory'
   readonly message: string
   readonly code?: string
+  /** The stack trace of a crash on a thread. */
+  readonly stack?: string | undefined
   /** The last message events before a crash. */
   readonly trace?: readonly TraceEvent[]
   /** The message it ended of, when that is known; see poison.ts. */

@@ -29,6 +29,8 @@ export interface Checker {
   observe?(change: ObjectChange, world: World): readonly Finding[] | undefined
   /** Called after every event of any kind. */
   tick?(world: World): readonly Finding[] | undefined
+  /** What is wrong now, and becomes a violation unless it is repaired in time. */
+  pending?(): readonly Finding[]
   /** Called once, at the end of the run. */
   finish?(world: World): readonly Finding[] | undefined
 }
@@ -86,6 +88,10 @@ export class Overdue {
   /** Starts the time of `key` anew, because something else is asked for now. */
   restart(key: string): void {
     this.#since.delete(key)
+  }
+
+  pending(): Finding[] {
+    return [...this.#since.values()].map(({ finding }) => finding)
   }
 
   /** What has become overdue, each once. */

@@ -19,6 +19,8 @@ export interface Monitor {
   observe(event: Observed): readonly Violation[]
   /** Ends the stream; returns the violations that only show at the end. */
   finish(): readonly Violation[]
+  /** What the liveness invariants are still waiting for. */
+  pending(): readonly Violation[]
   /** All so far. */
   readonly violations: readonly Violation[]
   readonly world: World
@@ -56,6 +58,7 @@ export function createMonitor({ invariants = kubernetesInvariants, bounds = {} }
       }
       return violations.slice(before)
     },
+    pending: () => checkers.flatMap(({ name, checker }) => (checker.pending?.() ?? []).map((finding) => ({ invariant: name, ...finding }))),
     finish() {
       const before = violations.length
       for (const one of checkers) report(one, one.checker.finish?.(world))

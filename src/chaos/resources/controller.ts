@@ -19,12 +19,13 @@ import { keyOf, type ResourceType, resourceType } from '../../client/resources.j
 import { isAlreadyExists, isConflict, isNotFound } from '../../client/status-error.js'
 import { createWorkQueue, type WorkQueue } from '../../client/workqueue.js'
 import type { Context } from '../../kernel/context.js'
+import type { ActiveRuns } from '../active-runs.js'
 import { checkPlan } from '../check-plan.js'
-import { runPlan } from '../nemesis.js'
 import type { ChaosResult } from '../result.js'
 import type { Stage } from '../stage.js'
 import { chaosDefinitions, chaosKinds, chaosVersion } from './definitions.js'
-import { type ChaosObject, type ChaosStatus, isOver, isPaused, Progress, planOf, refusedStatus } from './experiment.js'
+import { type ChaosObject, type ChaosStatus, healedStatus, isOver, isPaused, Progress, planOf, refusedStatus } from './experiment.js'
+import { type HealedRecord, healedId } from './healed.js'
 
 export const chaosFinalizer = 'chaos-mesh/records'
 const userAgent = 'chaos-controller'
@@ -59,8 +60,13 @@ interface Run {
   problem?: string
 }
 
+export interface ChaosController {
+  /** The healedId() of each object that is not paused. */
+  activeIds(): string[]
+}
+
 /** Follows the objects until the context's signal is aborted; then all their faults are healed. The kinds are served. */
-export function startChaosController(context: Context, stage: Stage): void {
+export function startChaosController(context: Context, stage: Stage, runs: ActiveRuns, healed: HealedRecord): ChaosController {
   const client = createClient({ transport: stage.transport, clock: stage.clock, userAgent })
   const events = createEventRecorder({ context, client, component: userAgent })
   const queue = createWorkQueue(stage.clock, { itemDelayMsMax: 5_000 })
@@ -75,7 +81,7 @@ export function startChaosController(context: Context, stage: Stage): void {
     )
     return [plural, { resource, informer }] as const
   })
-  const controller = new Controller({ stage, client, events, queue, watched: new Map(watched) })
+  const controller = new Controller({ stage, runs, healed, client, events, queue, watched: new Map(watched) })
   const end = (): void => {
     queue.shutDown()
     controller.abortAll()
@@ -97,9 +103,20 @@ export function startChaosController(context: Context, stage: Stage): void {
       }
     }
   })
+  return {
+    activeIds: () =>
+      watched.flatMap(([, { informer }]) =>
+        informer.cache
+          .list()
+          .filter((object) => !isPaused(object))
+          .map(healedId),
+      ),
+  }
 }
 
 interface Parts {
+  readonly runs: ActiveRuns
+  readonly healed: HealedRecord
   readonly stage: Stage
   readonly client: Client
   readonly events: EventRecorder
@@ -159,6 +176,7 @@ class Controller {
     } else if (run)
       return this.#tell(object, resource, run.problem ? refusedStatus(run.problem) : run.progress.status({ paused, result: run.result }))
     if (paused || isOver(object)) return
+    if (this.#parts.healed.has(healedId(object))) return this.#tell(object, resource, healedStatus())
     return this.#begin(key, object, resource)
   }
 
@@ -187,7 +205,8 @@ class Controller {
       progress: new Progress(plan),
     }
     this.#runs.set(key, run)
-    const going = runPlan(stage, plan, {
+    const going = this.#parts.runs.run(stage, plan, {
+      checks: object.kind === 'ChaosPlan',
       signal: run.abort.signal,
       ...(writes ? {} : { workload: false }),
       onEvent: (event) => {

@@ -170,6 +170,18 @@ export function refusedStatus(message: string): ChaosStatus {
   }
 }
 
+/** The status of an object that `troupe chaos heal` has stopped. */
+export function healedStatus(): ChaosStatus {
+  return {
+    conditions: [
+      { type: 'AllInjected', status: 'False' },
+      { type: 'AllRecovered', status: 'True', reason: 'Healed', message: 'Stopped by "troupe chaos heal"' },
+      { type: 'Paused', status: 'False' },
+    ],
+    experiment: { desiredPhase: 'Stop', containerRecords: [] },
+  }
+}
+
 /** Whether the object was carried out before, as its status tells: a cluster that starts again does not do it twice. */
 export function isOver({ status, metadata }: ChaosObject): boolean {
   if (!status || status.observedGeneration !== metadata.generation) return false

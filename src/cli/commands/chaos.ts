@@ -1,10 +1,12 @@
 /** `troupe chaos run`, `validate` and `list-faults`: plans of faults on a live cluster. */
+
 import { access, constants, readFile, writeFile } from 'node:fs/promises'
 import { dirname, extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { catalogue, faultTypes } from '../../chaos/catalogue.js'
 import { formatDuration } from '../../chaos/duration.js'
+import { reportJunit } from '../../chaos/junit.js'
 import { parsePlan, parsePlanText } from '../../chaos/parse-plan.js'
 import { formatPlan, type Plan, summarize } from '../../chaos/plan.js'
 import { describeFault } from '../../chaos/random-plan.js'
@@ -22,6 +24,7 @@ export interface ChaosOptions {
   readonly ephemeral?: boolean
   readonly nodes: number
   readonly report?: string
+  readonly junit?: string
   readonly json?: boolean
   readonly seed?: string
 }
@@ -29,10 +32,11 @@ export interface ChaosOptions {
 /** Carries a plan out on a cluster that runs, or on a fresh one. The exit code is the verdict's. */
 export async function run(options: ChaosOptions, path: string): Promise<number> {
   const plan = await readPlan(path, options.seed)
-  // Not only when the plan is over.
-  if (options.report) await access(dirname(resolve(options.report)), constants.W_OK).catch(unwritable(options.report))
+  // Fail before the run instead of after it.
+  for (const file of [options.report, options.junit]) if (file) await access(dirname(resolve(file)), constants.W_OK).catch(unwritable(file))
   const result = await (options.ephemeral ? onFreshCluster(options, plan) : onRunningCluster(options, plan))
   if (options.report) await writeFile(options.report, reportHtml(result)).catch(unwritable(options.report))
+  if (options.junit) await writeFile(options.junit, reportJunit(result)).catch(unwritable(options.junit))
   if (options.json) print(result, true, String)
   else process.stdout.write(`${summaryOf(result, options.report)}\n`)
   return exitCodeOfVerdict(result.verdict)
@@ -55,6 +59,13 @@ export async function validate({ json = false, seed }: Pick<ChaosOptions, 'json'
 export async function install({ name }: Pick<ChaosOptions, 'name'>): Promise<number> {
   const registration = await registrationOf(name)
   await sendCommand(registration.socket, 'POST', '/chaos/install')
+  return exitCodes.ok
+}
+
+export async function heal({ name, json = false }: Pick<ChaosOptions, 'name' | 'json'>): Promise<number> {
+  const { socket } = await registrationOf(name)
+  const healed = await sendCommand<string[]>(socket, 'POST', '/chaos/heal')
+  print({ healed }, json, () => healed.map((one) => `${one} healed`).join('\n') || 'No fault was active')
   return exitCodes.ok
 }
 
@@ -174,17 +185,23 @@ function wordsOf(event: ChaosEvent): string | undefined {
     case 'ended':
       return `${event.verdict.outcome}`
     case 'phase':
+      return event.phase === 'healed' ? 'all faults healed; waiting for the cluster to converge' : undefined
     case 'acted':
       return undefined
   }
 }
 
-function summaryOf({ plan, verdict, workload, recoveries, lengthMs }: ChaosResult, report: string | undefined): string {
+function summaryOf(
+  { plan, verdict, workload, recoveries, lengthMs, warnings = [], preexisting = [] }: ChaosResult,
+  report: string | undefined,
+): string {
   const times = recoveries.flatMap(({ ms }) => (ms === undefined ? [] : [ms]))
   return [
     `Plan        ${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`,
     `Verdict     ${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`,
     ...verdict.reasons.map((reason) => `            ${reason}`),
+    ...warnings.map((warning) => `Warning     ${warning}`),
+    ...preexisting.map((problem) => `Preexisting ${problem}`),
     ...(workload
       ? [
           `Writes      ${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome; ${workload.lost.length} lost`,

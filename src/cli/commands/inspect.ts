@@ -65,8 +65,10 @@ export async function kubeconfig({ name }: InspectOptions): Promise<number> {
 
 export async function kill({ name }: InspectOptions, actor: string): Promise<number> {
   const { socket } = await registrationOf(name)
-  await sendCommand(socket, 'POST', `/actors/${encodeURIComponent(actor)}/kill`)
-  process.stderr.write(`Killed "${actor}"; its supervisor starts it again\n`)
+  const response = await sendCommand<{ killed: boolean } | undefined>(socket, 'POST', `/actors/${encodeURIComponent(actor)}/kill`)
+  process.stderr.write(
+    response?.killed === false ? `Nothing was killed: "${actor}" is not running\n` : `Killed "${actor}"; its supervisor starts it again\n`,
+  )
   return exitCodes.ok
 }
 

@@ -13,6 +13,7 @@ export function addChaos(program: Command, run: Run): void {
     .option('--ephemeral', 'Run on a temporary cluster with simulated pods')
     .option('--nodes <n>', 'With --ephemeral: number of nodes', integer, 1)
     .option('--report <file>', 'Write an HTML report to this file')
+    .option('--junit <file>', 'Write a JUnit XML report to this file')
     .option('--seed <seed>', "Override the plan's seed")
     .option('--json', 'Print the full result as JSON')
     .action((plan: string, options) => run(async () => (await commands()).run(options, plan)))
@@ -28,6 +29,12 @@ export function addChaos(program: Command, run: Run): void {
     .description('Install the Chaos Mesh and ChaosPlan CRDs on a running cluster')
     .addOption(clusterName())
     .action((options) => run(async () => (await commands()).install(options)))
+  chaos
+    .command('heal')
+    .description('Heal all faults and stop all plans and chaos objects, even if the API server is unreachable')
+    .addOption(clusterName())
+    .option('--json', 'Print JSON')
+    .action((options) => run(async () => (await commands()).heal(options)))
   chaos
     .command('list-faults')
     .description('List the fault types')

@@ -1,6 +1,6 @@
 /** Commands that inspect and control a running cluster. */
 import type { Command } from 'commander'
-import { clusterName, type Run } from './arguments.js'
+import { clusterName, integer, type Run } from './arguments.js'
 
 export function addInspect(program: Command, run: Run): void {
   const inspecting = (verb: 'down' | 'status' | 'ps' | 'kubeconfig', description: string) => {
@@ -12,6 +12,20 @@ export function addInspect(program: Command, run: Run): void {
   inspecting('status', 'Show the state and addresses of a cluster')
   inspecting('ps', 'List actors with their state, restarts and resource use')
   inspecting('kubeconfig', 'Print the administrator kubeconfig')
+  const journal = (verb: string, description: string, kind?: 'event') =>
+    program
+      .command(verb)
+      .description(description)
+      .argument('[actor]', 'Actor name, from troupe ps; * is a wildcard')
+      .addOption(clusterName())
+      .option('-f, --follow', 'Keep printing new entries')
+      .option('--tail <n>', 'Number of past entries to print (default: all)', integer)
+      .option('--json', 'Print one JSON object per line')
+      .action((actor: string | undefined, options) =>
+        run(async () => (await import('../commands/logs.js')).logs({ ...options, actor, kind })),
+      )
+  journal('logs', "Print actors' logs, with their crashes and restarts")
+  journal('events', "Print actors' starts, crashes and restarts", 'event')
   program
     .command('kill')
     .description('Kill an actor; its supervisor restarts it')

@@ -53,7 +53,8 @@ async function playActor<P extends Protocol, Config, Ports>(
   const failed = (error: unknown, culprit?: Culprit) => {
     if (hasLeft) return
     traces.flush()
-    post({ type: 'failed', error: toWire(error), trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
+    const stack = error instanceof Error ? error.stack : undefined
+    post({ type: 'failed', error: toWire(error), stack, trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
     leave(1)
   }
   const stopBeat = beat(start.heartbeat, start.heartbeatPeriodMs)

@@ -318,8 +318,8 @@ class Thread implements Incarnation, Member {
         return this.#resolveReady()
       case 'failed': {
         const { code, message: text } = message.error
-        const { culprit } = message
-        return this.#decide({ type: 'crashed', message: text, code, trace: message.trace, ...(culprit ? { culprit } : {}) })
+        const { culprit, stack } = message
+        return this.#decide({ type: 'crashed', message: text, code, stack, trace: message.trace, ...(culprit ? { culprit } : {}) })
       }
       case 'dead':
         return this.#dead()
@@ -469,5 +469,10 @@ class Thread implements Incarnation, Member {
 
 function exitOf(error: Error & { code?: string }): ExitReason {
   const type = error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? 'out-of-memory' : 'crashed'
-  return { type, message: messageOf(error), ...(error.code ? { code: error.code } : {}) }
+  return {
+    type,
+    message: messageOf(error),
+    ...(type === 'crashed' ? { stack: error.stack } : {}),
+    ...(error.code ? { code: error.code } : {}),
+  }
 }

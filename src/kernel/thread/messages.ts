@@ -54,7 +54,13 @@ export type FromThread =
   /** Its modules are there and the actor begins. */
   | { readonly type: 'loaded' }
   | { readonly type: 'ready' }
-  | { readonly type: 'failed'; readonly error: WireError; readonly trace: readonly TraceEvent[]; readonly culprit?: Culprit }
+  | {
+      readonly type: 'failed'
+      readonly error: WireError
+      readonly stack?: string | undefined
+      readonly trace: readonly TraceEvent[]
+      readonly culprit?: Culprit
+    }
   /** The last word of an actor that failed or was ended: the thread takes several milliseconds more to go. */
   | { readonly type: 'dead' }
   /** The actor has done its work and asks to be stopped. */

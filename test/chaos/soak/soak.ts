@@ -62,7 +62,7 @@ export async function soak({ seed, ms, everyMs, onNews = () => {} }: SoakOptions
   const roller: Roller | undefined = noKubectl() ? undefined : startRoller(cluster.kubeconfigPath)
   const growth = watchGrowth(cluster, Math.max(500, Math.min(5_000, ms / 60)))
   const plan = soakPlan({ seed, ms, others, ...(everyMs === undefined ? {} : { everyMs }) })
-  const run = cluster.chaos.run(plan, { mayIdle: true, onEvent: (event) => watchers.told(event) })
+  const run = cluster.chaos.run(plan, { mayIdle: true, checks: false, onEvent: (event) => watchers.told(event) })
   // What clients do ends with the faults, before the run looks whether all came back.
   let stopping: Promise<unknown> | undefined
   let registersSay: Check | undefined

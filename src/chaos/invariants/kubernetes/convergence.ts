@@ -24,6 +24,7 @@ export const convergence: Invariant = {
         return undefined
       },
       tick: (world) => overdue.due(world),
+      pending: () => overdue.pending(),
     }
   },
 }

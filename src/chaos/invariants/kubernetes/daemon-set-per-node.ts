@@ -32,6 +32,7 @@ export const daemonSetPerNode: Invariant = {
         return undefined
       },
       tick: (world) => overdue.due(world),
+      pending: () => overdue.pending(),
     }
   },
 }

@@ -49,6 +49,7 @@ export const endpointsReady: Invariant = {
         return undefined
       },
       tick: (world) => overdue.due(world),
+      pending: () => overdue.pending(),
     }
   },
 }

@@ -41,6 +41,7 @@ export const namespaceEnds: Invariant = {
         ]
       },
       tick: (world) => overdue.due(world),
+      pending: () => overdue.pending(),
     }
   },
 }

@@ -33,6 +33,7 @@ export const noOrphans: Invariant = {
         return undefined
       },
       tick: (world) => overdue.due(world),
+      pending: () => overdue.pending(),
     }
   },
 }

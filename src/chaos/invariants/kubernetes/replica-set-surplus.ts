@@ -32,6 +32,7 @@ export const replicaSetSurplus: Invariant = {
         return undefined
       },
       tick: (world) => overdue.due(world),
+      pending: () => overdue.pending(),
     }
   },
 }

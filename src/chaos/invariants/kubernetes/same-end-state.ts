@@ -4,10 +4,12 @@
  *
  * Objects are compared as a bag: each by its kind, its namespace, and its name, or that of its owner with `*` when its name was made up.
  */
+
 import type { KubeObject } from '../../../api/meta/object.js'
 import type { IPAddress } from '../../../api/types/networking-v1.js'
 import type { Invariant } from '../invariant.js'
 import { groupKindOf } from '../world.js'
+import { maskGenerated, withoutGenerated } from './generated-values.js'
 import { isSame } from './same.js'
 
 export interface EndStateMask {
@@ -115,8 +117,8 @@ function bags(objects: readonly KubeObject[], mask: EndStateMask): Map<string, u
   for (const object of objects) {
     if (mask.kinds.has(groupKindOf(object))) continue
     const { namespace } = object.metadata
-    const key = `${object.kind} ${namespace ? `${namespace}/` : ''}${stableName(object, byUid)}`
-    const masked = withoutPaths(object, mask.paths.map(steps))
+    const key = `${object.kind} ${namespace ? `${namespace}/` : ''}${maskGenerated(stableName(object, byUid))}`
+    const masked = withoutGenerated(withoutPaths(object, mask.paths.map(steps)))
     const known = found.get(key)
     if (known) known.push(masked)
     else found.set(key, [masked])

@@ -1,0 +1,50 @@
+/** Checks of a cluster's current state that compare what objects report with what exists. */
+import { conditionIs } from '../../api/meta/conditions.js'
+import type { KubeObject } from '../../api/meta/object.js'
+import type { Node, Pod } from '../../api/types/core-v1.js'
+import { isActive, isReady, isTerminal } from './kubernetes/pods.js'
+import type { Violation } from './violation.js'
+import { describeObject, uidOf, type World } from './world.js'
+
+/** The status fields that count a workload's pods, and its ready pods. */
+const statusFields: Readonly<Record<string, readonly [string, string]>> = {
+  'apps/Deployment': ['replicas', 'readyReplicas'],
+  'apps/ReplicaSet': ['replicas', 'readyReplicas'],
+  'apps/StatefulSet': ['replicas', 'readyReplicas'],
+  ReplicationController: ['replicas', 'readyReplicas'],
+  'apps/DaemonSet': ['currentNumberScheduled', 'numberReady'],
+  'batch/Job': ['active', 'ready'],
+}
+
+export function convergenceProblems(world: World): Violation[] {
+  const nodes = world
+    .all<Node & KubeObject>('Node')
+    .filter(({ status }) => !conditionIs(status?.conditions, 'Ready', 'True'))
+    .map((node) => ({ invariant: 'NodesReady', objects: [describeObject(node)], message: 'is not Ready' }))
+  const workloads = Object.entries(statusFields).flatMap(([kind, fields]) =>
+    world.all(kind).flatMap((one) => wrongStatus(one, fields, world)),
+  )
+  return [...nodes, ...workloads]
+}
+
+/** The number of ready pods of each workload, by describeObject(). */
+export function readyPodCounts(world: World): Map<string, number> {
+  const workloads = Object.keys(statusFields).flatMap((kind) => world.all(kind))
+  return new Map(workloads.map((one) => [describeObject(one), podsOf(one, world).filter(isActive).filter(isReady).length]))
+}
+
+function podsOf(workload: KubeObject, world: World): Pod[] {
+  const owners = workload.kind === 'Deployment' ? world.dependents(uidOf(workload), 'apps/ReplicaSet') : [workload]
+  return owners.flatMap((owner) => world.dependents<Pod>(uidOf(owner), 'Pod')).filter((pod) => !isTerminal(pod))
+}
+
+function wrongStatus(workload: KubeObject, [allField, readyField]: readonly [string, string], world: World): Violation[] {
+  if (workload.metadata.deletionTimestamp) return []
+  const { [allField]: all = 0, [readyField]: ready = 0, numberMisscheduled = 0 } = (workload['status'] ?? {}) as Record<string, number>
+  const pods = podsOf(workload, world).filter(isActive)
+  const found = pods.filter(isReady).length
+  // A DaemonSet leaves its misscheduled pods out of both counts.
+  if (pods.length === all + numberMisscheduled && found >= ready && found <= ready + numberMisscheduled) return []
+  const message = `status reports ${ready}/${all} pods ready, but ${pods.length} exist and ${found} are ready`
+  return [{ invariant: 'StatusMatchesPods', objects: [describeObject(workload)], message }]
+}

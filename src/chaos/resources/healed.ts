@@ -1,0 +1,26 @@
+/** Remembers which chaos objects were healed by hand. The record is kept outside the API, which a fault may have made unreachable. */
+import type { ApiObject } from '../../client/resources.js'
+import type { StoreClient } from '../../store/client.js'
+import { registryEvents } from '../invariants/registry-events.js'
+import { meshGroup, planGroup } from './definitions.js'
+import { isPaused } from './experiment.js'
+
+export interface HealedRecord {
+  has(id: string): boolean
+  /** Takes effect at once, and resolves when the ids are on disk. */
+  add(ids: readonly string[]): Promise<void>
+}
+
+/** A changed spec has a new id, so it runs again. */
+export const healedId = ({ metadata }: Pick<ApiObject, 'metadata'>): string => `${metadata.uid}/${metadata.generation ?? 0}`
+
+/** Includes the objects that the controller has not seen yet. */
+export async function storedChaosIds(store: StoreClient): Promise<string[]> {
+  const prefixes = [`/registry/${meshGroup}`, `/registry/${planGroup}/chaosplans`]
+  const ranges = await Promise.all(
+    prefixes.map((prefix) => store.range({ key: `${prefix}/`, end: `${prefix}0`, serializable: true }, { timeoutMs: 3_000 })),
+  )
+  return ranges
+    .flatMap(({ revision, items }) => registryEvents({ revision, events: items.map((item) => ({ type: 'put', item })) }, 0))
+    .flatMap(({ object }) => (isPaused(object as ApiObject) ? [] : [healedId(object as ApiObject)]))
+}

@@ -1,0 +1,41 @@
+/** `troupe logs` and `troupe events`. */
+import { CodedError } from '../../base/errors.js'
+import type { JournalEntry, JournalQuery } from '../../index.js'
+import { sendCommand, streamCommand } from '../command-socket.js'
+import { exitCodes } from '../exit-codes.js'
+import { registrationOf } from '../registry.js'
+
+export interface LogsOptions extends JournalQuery {
+  readonly name: string
+  readonly json?: boolean
+}
+
+export async function logs({ name, json, ...query }: LogsOptions): Promise<number> {
+  const { socket } = await registrationOf(name)
+  if (query.actor !== undefined) await requireActor(socket, query.actor)
+  try {
+    for await (const entry of read(socket, query)) process.stdout.write(`${json ? JSON.stringify(entry) : format(entry)}\n`)
+  } catch (error) {
+    if (!query.follow || (error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error
+    process.stderr.write(`Cluster "${name}" stopped\n`)
+  }
+  return exitCodes.ok
+}
+
+const read = (socket: string, query: JournalQuery) => streamCommand<JournalEntry>(socket, '/journal', query, new AbortController().signal)
+
+/** A removed actor still has entries, and a dormant one may have none. */
+async function requireActor(socket: string, actor: string): Promise<void> {
+  if (actor.includes('*')) return
+  for await (const _ of read(socket, { actor, tail: 1 })) return
+  const actors = await sendCommand<{ name: string }[]>(socket, 'GET', '/actors')
+  if (!actors.some(({ name }) => name === actor))
+    throw new CodedError('NoSuchActor', `No actor is named "${actor}". Use "troupe ps" to list actors, or "kubectl logs" for a pod`)
+}
+
+function format({ at, level, actor, message, fields = {}, stack }: JournalEntry): string {
+  const details = Object.entries(fields).map(([key, value]) => ` ${key}=${JSON.stringify(value)}`)
+  const line = `${new Date(at).toISOString()} ${level.padEnd(5)} ${actor}: ${message}${details.join('')}`
+  // Messages can quote API objects, whose text must not control the terminal.
+  return [line, ...(stack?.split('\n') ?? [])].map((text) => text.replace(/\p{Cc}/gu, ' ')).join('\n    ')
+}

@@ -1,0 +1,32 @@
+/** `troupe chaos heal`, `logs` and `events`, as typed. */
+import t from 'tap'
+import { docExamples } from '../support/doc-examples.js'
+import { noKubectl } from '../support/kubectl.js'
+
+const timeout = 400_000
+t.setTimeout(timeout)
+
+t.test('heal works without the API server and outlasts a restart; logs show a crash', { timeout, skip: noKubectl() }, async (t) => {
+  const { up, sh } = docExamples(t, 'docs/guides/chaos.md')
+  const start = () => up('troupe up --chaos --runtime sim --nodes 0 --replicas 1 --data-dir data')
+  const spec = { duration: '1h', workload: false, steps: [{ at: '1s', fault: { type: 'api-error', code: 503, requests: {} } }] }
+  await start()
+  await sh(
+    `echo '${JSON.stringify({ apiVersion: 'troupe.dev/v1alpha1', kind: 'ChaosPlan', metadata: { name: 'outage' }, spec })}' | kubectl create --validate=false -f -`,
+  )
+  await sh('while kubectl get --raw /api/v1/namespaces; do sleep 0.5; done')
+  t.equal((await sh('troupe chaos heal')).stdout, 'chaosplan/default/outage healed\n')
+  // Without its status, only the data directory knows that the object was healed.
+  await sh('kubectl get --raw /api/v1/namespaces; troupe down')
+  await start()
+  await sh(`kubectl patch chaosplan outage --subresource=status --type=merge -p '{"status":null}'`)
+  await sh(`kubectl wait --timeout=60s --for=jsonpath='{.status.conditions[1].reason}'=Healed chaosplan/outage`)
+
+  const following = sh('troupe logs store-1 -f')
+  await sh('echo "{name: torn, duration: 1s, steps: [{fault: {type: disk-torn-write, actors: store-1}, for: 500ms}]}" >plan.yaml')
+  t.match((await sh('troupe chaos run plan.yaml --junit out.xml >&2; cat out.xml')).stdout, /<testsuite name="torn" tests="2" failures="0"/)
+  t.match((await sh('troupe events --json --tail 1 store-1')).stdout, /^\{"kind":"event".*"type":"running".*\n$/)
+  t.match((await sh('! troupe logs typo')).stderr, /No actor is named "typo"/)
+  await sh('troupe down')
+  t.match((await following).stdout, /store-1: ended \(crashed.*\n.*\n +at [\s\S]*store-1: running/)
+})
