@@ -9,6 +9,7 @@ import { decodeObject } from '../../api/codec/body.js'
 import { omitEmpty } from '../../api/codec/omit-empty.js'
 import type { Kind } from '../../api/kind.js'
 import { type KubeObject, parseApiVersion } from '../../api/meta/object.js'
+import { ApiError } from '../../api/meta/status.js'
 import { formatMicroTime, formatTime } from '../../api/meta/time.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -74,6 +75,34 @@ const nameServicePlace = 10
 
 export function advertisedBy({ advertise = { ip: '127.0.0.1', port: 6443 } }: ResourceSettings): ServerAddress {
   return advertise
+}
+
+/** Store errors that a slow machine or an election causes. */
+const transientCodes: ReadonlySet<string> = new Set([
+  'DeadlineExceeded',
+  'ActorDown',
+  'ActorNotRunning',
+  'Overloaded',
+  'NoLeader',
+  'LeaderChanged',
+])
+const retryMs = 100
+
+/** Repeats an idempotent step of the server's start until the store responds. */
+export async function untilStoreResponds({ context }: World, step: () => Promise<void>): Promise<void> {
+  for (;;)
+    try {
+      return await step()
+    } catch (error) {
+      if (!isTransient(error)) throw error
+      context.log.warn('Cannot write the system objects; retrying', { message: messageOf(error) })
+      await sleep(context.clock, retryMs, context.signal)
+    }
+}
+
+function isTransient(error: unknown): boolean {
+  if (error instanceof ApiError) return [429, 503, 504].includes(error.status.code ?? 0)
+  return error instanceof CodedError && transientCodes.has(error.code)
 }
 
 /** Runs after the watch cache is filled. Throws when the store cannot be written. */

@@ -28,7 +28,7 @@ import { ExtensionServers } from '../aggregation/extension-servers.js'
 import type { Allocation } from '../allocation/allocation.js'
 import { createServiceAllocation } from '../allocation/service-allocation.js'
 import type { Authorizer } from '../authz/authorizer.js'
-import { advertisedBy, bootstrap, keepSystem, systemOf } from '../bootstrap/bootstrap.js'
+import { advertisedBy, bootstrap, keepSystem, systemOf, untilStoreResponds } from '../bootstrap/bootstrap.js'
 import { attendServiceEndpoints } from '../bootstrap/service-endpoints.js'
 import { createConverter } from '../custom-resources/converter.js'
 import { serveDefinitions } from '../custom-resources/definitions.js'
@@ -188,8 +188,8 @@ export function createResources(options: ResourcesOptions): Resources {
       context.spawn('watch-cache', () => watchCache.run())
       await watchCache.filled
       const system = systemOf(world, settings, serviceCidrs)
-      await bootstrap(world, system).catch(ignoreNoSpace)
-      if (serviceCidrs.length > 0) await attendServiceEndpoints(world, advertisedBy(settings))
+      await untilStoreResponds(world, () => bootstrap(world, system)).catch(ignoreNoSpace)
+      if (serviceCidrs.length > 0) await untilStoreResponds(world, () => attendServiceEndpoints(world, advertisedBy(settings)))
       serveDefinitions(world)
       extensions.follow(lookup)
       attendApiServices(world, { outbound: options.outbound, proxyClient: settings.proxyClient, servers: extensions })
