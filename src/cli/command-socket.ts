@@ -10,6 +10,7 @@
  *   POST /journal            see journal-socket.ts
  *   GET  /trace?ms=MS        a trace of so many milliseconds from now on, as NDJSON
  *   .../store/...            what cli/store-socket.ts lists
+ *   POST /control/NAME       see cli/control-socket.ts
  *   POST /down               204 when the cluster has begun to stop
  */
 
@@ -20,6 +21,7 @@ import { CodedError, messageOf } from '../base/errors.js'
 import type { ActorInfo, Cluster } from '../index.js'
 import { formatHeader, formatRecord } from '../trace/file.js'
 import { streamJournal } from './journal-socket.js'
+import { serveControls } from './control-socket.js'
 import { serveStore } from './store-socket.js'
 
 export interface ClusterStatus {
@@ -43,6 +45,7 @@ export async function serveCommands(
   startedAt: number,
   down: () => void,
 ): Promise<{ close(): Promise<void> }> {
+  const control = serveControls(cluster)
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const route = `${request.method} ${request.url}`
     const send = (status: number, body?: unknown) =>
@@ -64,6 +67,7 @@ export async function serveCommands(
     const trace = /^GET \/trace\?ms=(\d+)$/.exec(route)
     if (trace) return sendTrace(cluster, Number(trace[1]), response)
     if (request.url?.startsWith('/store')) return serveStore(cluster.store, request, response)
+    if (route.startsWith('POST /control/')) return void send(200, await control(request))
     if (route === 'POST /down') {
       send(204)
       return down()

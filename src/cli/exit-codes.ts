@@ -9,7 +9,7 @@ export const exitCodes = {
   usage: 2,
   /** No cluster of this name runs. */
   notRunning: 3,
-  /** No actor of this name. */
+  /** No actor or node of this name. */
   noSuchActor: 4,
   /** A port or data directory is in use or cannot be used. */
   unavailable: 5,
@@ -28,6 +28,8 @@ const byErrorCode: Readonly<Record<string, number>> = {
   InvalidPlan: exitCodes.usage,
   NotRunning: exitCodes.notRunning,
   NoSuchActor: exitCodes.noSuchActor,
+  NoSuchNode: exitCodes.noSuchActor,
+  InvalidManifest: exitCodes.badFile,
   ListenFailed: exitCodes.unavailable,
   RuntimeUnavailable: exitCodes.unavailable,
   StoreUnreachable: exitCodes.unavailable,

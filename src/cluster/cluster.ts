@@ -49,7 +49,7 @@ async function withArguments(settings: ClusterSettings, options: ClusterOptions)
   return withComponents(settings, componentSettings(options, around))
 }
 
-function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi): Cluster {
+function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pick<Cluster, 'chaos'>): Cluster {
   const { supervisor, dataDir, etcd } = started
   return {
     ...testApi,
@@ -70,7 +70,6 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi): Cl
       if (lifecycle.state === 'stopped') throw new CodedError('NotRunning', `Cannot restart "${name}": the cluster is stopped`)
       await supervisor.restart(name)
     },
-    chaos: started.chaos,
     store: started.store,
     events: lifecycle.events,
     journal: (query) => started.journal.read(query),

@@ -83,6 +83,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   // Lessons: small casts on the simulator, each with one mistake in it; some put the core of Raft on stage themselves.
   study: { may: ['base', 'telemetry', 'kernel', 'raft', 'api', 'client', 'chaos', 'trace', 'sim'], faces: ['store'] },
+  // Test runner integrations use a cluster as any other program does.
+  runners: { may: ['base', 'api'], also: ['^src/index[.]ts$'] },
   cli: {
     may: ['base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
@@ -124,6 +126,8 @@ export const packages: Readonly<Record<string, string>> = {
   fzstd: '^src/images/drivers/tar[.]ts$',
   'http-proxy-agent': '^src/images/drivers/http[.]ts$',
   'https-proxy-agent': '^src/images/drivers/http[.]ts$',
+  vitest: '^src/runners/vitest[.]ts$',
+  'jest-environment-node': '^src/runners/jest-environment[.]ts$',
   picocolors: '^src/cli/',
 }
 

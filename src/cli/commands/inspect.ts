@@ -88,7 +88,9 @@ export async function down({ name }: InspectOptions): Promise<number> {
       return false
     }
   }
-  while (alive()) await sleep(20)
+  // The process of `troupe up -- COMMAND` lives as long as its command, which may be waiting for us.
+  const outlivesCluster = name.endsWith(`.${registration.pid}`)
+  while (outlivesCluster ? await find(name) : alive()) await sleep(20)
   process.stderr.write(`Cluster "${name}" is down\n`)
   return exitCodes.ok
 }

@@ -33,6 +33,8 @@ export interface UpOptions extends ComponentWords {
   readonly ephemeral?: boolean
   readonly kubeconfig?: string
   readonly chaos?: boolean
+  readonly manifests?: readonly string[]
+  readonly startTimeout?: number
   readonly restore?: string
   readonly backupDir?: string
   readonly backupInterval?: number
@@ -107,6 +109,8 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
     ...(ephemeral ? {} : { dataDir: options.dataDir ?? defaultDataDir(options.name) }),
     ...(options.kubeconfig ? { kubeconfig: options.kubeconfig } : {}),
     ...(options.chaos ? { chaos: true } : {}),
+    ...(options.manifests?.length ? { manifests: options.manifests } : {}),
+    ...(options.startTimeout === undefined ? {} : { startTimeoutMs: options.startTimeout }),
     ...backupOptions(options),
     ...(options.verbose
       ? {
@@ -169,32 +173,39 @@ async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: Clu
   return { cluster, stopped }
 }
 
+/** Makes the cluster reachable by other `troupe` commands. `down` is called for `troupe down`. */
+async function publish(
+  cluster: Cluster,
+  entry: Pick<Registration, 'name' | 'ephemeral' | 'startedAt'>,
+  down: () => void,
+): Promise<{ registration: Registration; withdraw(): Promise<void> }> {
+  const socket = await commandSocket(cluster.name)
+  const commands = await serveCommands(socket, cluster, entry.startedAt, down)
+  const { server, kubeconfigPath: kubeconfig, dataDir, runtime } = cluster
+  const registration = { ...entry, pid: process.pid, server, socket, kubeconfig, dataDir, runtime }
+  await register(registration).catch(async (error: unknown) => {
+    await commands.close()
+    throw error
+  })
+  return { registration, withdraw: () => unregister(entry.name).then(commands.close) }
+}
+
 async function foreground(options: UpOptions): Promise<number> {
   const startedAt = Date.now()
   const { cluster, stopped } = await start(options, false)
-  const socket = await commandSocket(options.name)
   let askedDown: () => void = () => {}
   const down = new Promise<number>((resolve) => {
     askedDown = () => resolve(exitCodes.ok)
   })
-  const commands = await serveCommands(socket, cluster, startedAt, askedDown)
-  const registration: Registration = {
-    name: options.name,
-    pid: process.pid,
-    server: cluster.server,
-    socket,
-    kubeconfig: cluster.kubeconfigPath,
-    dataDir: cluster.dataDir,
-    runtime: cluster.runtime,
-    ephemeral: options.ephemeral === true,
-    startedAt,
-  }
-  await register(registration)
+  const { registration, withdraw } = await publish(
+    cluster,
+    { name: options.name, ephemeral: options.ephemeral === true, startedAt },
+    askedDown,
+  )
   announce(registration, options)
   const code = await Promise.race([stopped, down])
   process.stderr.write(`Stopping cluster "${options.name}"\n`)
-  await unregister(options.name)
-  await commands.close()
+  await withdraw()
   await cluster.stop()
   return code
 }
@@ -253,12 +264,24 @@ async function detach(options: UpOptions): Promise<number> {
   }
 }
 
-/** A fresh ephemeral cluster for the life of one command, which sees it through KUBECONFIG. */
+/** A fresh ephemeral cluster for the life of one command, which finds it through KUBECONFIG and TROUPE_CLUSTER. */
 async function runCommand(options: UpOptions, [program = '', ...args]: readonly string[]): Promise<number> {
   const { cluster, stopped } = await start({ ...options, quiet: options.quiet ?? !process.stderr.isTTY }, true)
   if (cluster.runtime.skipped && !options.quiet) process.stderr.write(`${runtimeBanner(cluster.runtime).join('\n')}\n`)
+  // Unique, so that several can run at once, also beside a cluster of the same name.
+  const name = `${options.name}.${process.pid}`
+  const down = () => void cluster.stop().then(() => unregister(name))
+  const published = await publish(cluster, { name, ephemeral: true, startedAt: Date.now() }, down).catch((error: unknown) => {
+    process.stderr.write(
+      `Other troupe commands cannot reach this cluster: ${messageOf(error)}. Set TROUPE_STATE_DIR to a writable folder.\n`,
+    )
+    return undefined
+  })
   try {
-    const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath } })
+    const child = spawn(program, args, {
+      stdio: 'inherit',
+      env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath, TROUPE_CLUSTER: name },
+    })
     const ended = new Promise<number>((resolve, reject) => {
       child.once('error', (error) => reject(new CodedError('CommandFailed', `Cannot run "${program}": ${error.message}`)))
       child.once('exit', (code, signal) => resolve(code ?? 128 + (signal ? constants.signals[signal] : 0)))
@@ -269,6 +292,7 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
     })
     return await Promise.race([ended, interrupted])
   } finally {
+    await published?.withdraw()
     await cluster.stop()
   }
 }

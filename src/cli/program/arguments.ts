@@ -4,7 +4,15 @@ import { InvalidArgumentError, Option } from 'commander'
 /** Runs a command's action and records its exit code. */
 export type Run = (work: () => Promise<number>) => Promise<void>
 
-export const clusterName = (): Option => new Option('--name <name>', 'Cluster name').default('troupe')
+/** Inside `troupe up --name NAME -- COMMAND`, NAME means that command's cluster, which is registered as NAME.PID. */
+export function registeredName(name: string): string {
+  const own = process.env['TROUPE_CLUSTER']
+  return own?.startsWith(`${name}.`) ? own : name
+}
+
+/** Selects a running cluster. */
+export const clusterName = (): Option =>
+  new Option('--name <name>', 'Cluster name').default('troupe').env('TROUPE_CLUSTER').argParser(registeredName)
 
 export function integer(text: string): number {
   const value = Number(text)

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
+import { addControl } from './control.js'
 import { addEnvtest } from './envtest.js'
 import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
@@ -28,6 +29,7 @@ export function buildProgram(run: Run): Command {
     .enablePositionalOptions()
   addUp(program, run)
   addInspect(program, run)
+  addControl(program, run)
   addImage(program, run)
   addEnvtest(program, run)
   addSim(program, run)

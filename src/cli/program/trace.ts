@@ -1,6 +1,6 @@
 /** Subcommands of `troupe trace`. */
 import { type Command, Option } from 'commander'
-import { duration, integer, type Run, wordsOf } from './arguments.js'
+import { duration, integer, type Run, registeredName, wordsOf } from './arguments.js'
 
 export function addTrace(program: Command, run: Run): void {
   const trace = program.command('trace').description('Record and compare the messages between actors')
@@ -17,7 +17,7 @@ export function addTrace(program: Command, run: Run): void {
     .option('--strategy <name>', 'With --seed: search strategy, as in troupe sim')
     .option('--schedule <decisions>', 'With --seed: replay the scheduling decisions printed by a failed run')
     .option('--input <file>', 'Read a trace exported as ndjson')
-    .option('--name <name>', 'Record the running cluster with this name')
+    .option('--name <name>', 'Record the running cluster with this name', registeredName)
     .addOption(new Option('--duration <time>', 'With --name: recording time').argParser(duration).default(5_000, '5s'))
     .option('-o, --output <file>', 'Output file (default: stdout)')
     .option('--compare <file>', 'With html: second trace to compare with, a file or seed:S')

@@ -1,6 +1,6 @@
 /** Options of `troupe up`. */
 import { type Command, InvalidArgumentError } from 'commander'
-import { clusterName, collected, duration, integer, listed, type Run } from './arguments.js'
+import { collected, duration, integer, listed, type Run } from './arguments.js'
 
 /** Checked while parsing, so that a typing error is reported before --restore writes anything. */
 function runtimes(text: string): string {
@@ -12,7 +12,7 @@ export function addUp(program: Command, run: Run): void {
   program
     .command('up')
     .description('Start a cluster, or run a command given after -- against a temporary cluster')
-    .addOption(clusterName())
+    .option('--name <name>', 'Cluster name', 'troupe')
     .option('--nodes <n>', 'Number of nodes', integer, 3)
     .option(
       '--runtime <list>',
@@ -31,6 +31,8 @@ export function addUp(program: Command, run: Run): void {
     .option('--ephemeral', 'Use a temporary data directory and delete it on exit')
     .option('--kubeconfig <file>', 'Also write the kubeconfig to this file')
     .option('--chaos', 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them')
+    .option('--manifests <path>', 'Apply this file or folder at start (repeatable)', collected, [])
+    .option('--start-timeout <time>', 'Fail if the cluster is not ready after this long (default: 60s, plus 250ms per node)', duration)
     .option('--config <file>', 'Configuration file (YAML); command-line options override it')
     .option('--kube-apiserver-arg <name=value>', 'Set a kube-apiserver flag (repeatable)', collected, [])
     .option('--kube-controller-manager-arg <name=value>', 'Set a kube-controller-manager flag (repeatable)', collected, [])

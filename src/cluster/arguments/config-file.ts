@@ -27,6 +27,8 @@ const readers = {
   kubeconfig: asText,
   seed: asText,
   hangMs: asInteger,
+  startTimeoutMs: asInteger,
+  manifests: asTexts,
   raftProfile: asText,
   chaos: asBoolean,
   disable: asTexts,

@@ -5,6 +5,7 @@ import { namespaces, pods } from '../../client/resources.js'
 import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 import { isReady } from './diagnostics.js'
+import type { InjectedFaults } from './injected-faults.js'
 import { decode, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import type { NodePool, PoolNode } from './node-pool.js'
@@ -17,6 +18,7 @@ import { watchUntil } from './wait.js'
 interface Saved {
   snapshot: Snapshot
   readonly nodes: readonly PoolNode[]
+  readonly faults: readonly string[]
 }
 
 const sweepsMax = 5
@@ -29,10 +31,12 @@ export class Checkpoints {
   readonly #connection: Connection
   readonly #keyspace: Keyspace
   readonly #pool: NodePool
+  readonly #faults: InjectedFaults
   readonly #saved = new WeakMap<Checkpoint, Saved>()
   #initial: Saved | undefined
 
-  constructor(cluster: Started, connection: Connection, keyspace: Keyspace, pool: NodePool) {
+  constructor(cluster: Started, connection: Connection, keyspace: Keyspace, pool: NodePool, faults: InjectedFaults) {
+    this.#faults = faults
     this.#cluster = cluster
     this.#connection = connection
     this.#keyspace = keyspace
@@ -45,7 +49,7 @@ export class Checkpoints {
     const began = clock.monotonic()
     for (;;) {
       const { snapshot } = await this.#keyspace.read(signal)
-      this.#initial = { snapshot, nodes: this.#pool.list() }
+      this.#initial = { snapshot, nodes: this.#pool.list(), faults: [] }
       const waitedMs = clock.monotonic() - began
       if (this.#cluster.surroundings.store?.founding === false || waitedMs > bootstrapMsMax || this.#isBootstrapped(snapshot)) return
       await sleep(clock, pollMs + waitedMs / 4, signal)
@@ -57,7 +61,7 @@ export class Checkpoints {
       await this.#settle(signal)
       const { revision, snapshot } = await this.#keyspace.read(signal)
       const checkpoint = Object.freeze({ resourceVersion: String(revision) })
-      this.#saved.set(checkpoint, { snapshot, nodes: this.#pool.list() })
+      this.#saved.set(checkpoint, { snapshot, nodes: this.#pool.list(), faults: this.#faults.ids() })
       return checkpoint
     })
   }
@@ -70,6 +74,8 @@ export class Checkpoints {
       async (signal) => {
         const saved = checkpoint === undefined ? this.#initial : this.#saved.get(checkpoint)
         if (!saved) throw new CodedError('InvalidOption', "the argument is not a result of this cluster's checkpoint()")
+        step = 'healing faults'
+        await this.#faults.healAllBut(saved.faults)
         step = 'restoring nodes'
         const rebooted = await this.#pool.stopOthers(saved.nodes)
         step = 'writing to the store'

@@ -10,6 +10,7 @@ import { createClusterClock } from './clock.js'
 import { Connection } from './connection.js'
 import { kubeconfigFor } from './credentials.js'
 import { describeCluster } from './diagnostics.js'
+import { InjectedFaults } from './injected-faults.js'
 import { Keyspace } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import { NodePool } from './node-pool.js'
@@ -20,12 +21,13 @@ import { waitFor } from './wait.js'
 import { createWebhooks } from './webhooks.js'
 
 /** Also finishes the start: resumes added nodes, applies `manifests` and saves the default checkpoint. */
-export async function createTestApi(cluster: Started, manifests: readonly Unstructured[]): Promise<TestApi> {
+export async function createTestApi(cluster: Started, manifests: readonly Unstructured[]): Promise<TestApi & Pick<Started, 'chaos'>> {
   const { settings, supervisor } = cluster
   const connection = new Connection(cluster)
   const keyspace = new Keyspace(connection, replicaNames(settings.replicas))
   const pool = new NodePool(cluster)
-  const checkpoints = new Checkpoints(cluster, connection, keyspace, pool)
+  const faults = new InjectedFaults(cluster.chaos)
+  const checkpoints = new Checkpoints(cluster, connection, keyspace, pool, faults)
   const settled = (signal: AbortSignal) => settle(connection, supervisor, keyspace, signal)
   const clock = createClusterClock(connection, cluster.host, settled)
   const hasAccounts = supervisor.names().includes('serviceaccount-controller')
@@ -46,6 +48,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     checkpoint: (options) => checkpoints.take(options),
     reset: (checkpoint, options) => checkpoints.reset(checkpoint, options),
     clock,
+    chaos: faults.chaos,
     nodes: createNodes({ connection, pool, settings, clock }),
     kubeconfigFor: (identity, options = {}) =>
       connection.call('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),

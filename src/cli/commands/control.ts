@@ -1,0 +1,71 @@
+/** `troupe checkpoint`, `reset`, `clock` and `node`. */
+import { type Controls, sendControl } from '../control-socket.js'
+import { exitCodes } from '../exit-codes.js'
+import { print, table } from '../output.js'
+import { registrationOf } from '../registry.js'
+
+interface ControlOptions {
+  readonly name: string
+  readonly timeout?: number
+  readonly json?: boolean
+}
+
+interface AddOptions extends ControlOptions {
+  readonly label?: Readonly<Record<string, string>>
+  readonly capacity?: Readonly<Record<string, string>>
+  readonly taint: readonly string[]
+}
+
+async function send<Name extends keyof Controls>(
+  { name, timeout = 30_000 }: ControlOptions,
+  control: Name,
+  params?: Parameters<Controls[Name]>[0],
+) {
+  return (await sendControl((await registrationOf(name)).socket, control, params ?? {}, timeout)) as Awaited<ReturnType<Controls[Name]>>
+}
+
+function done(message: string): number {
+  process.stderr.write(`${message}\n`)
+  return exitCodes.ok
+}
+
+export async function checkpoint(options: ControlOptions, name: string): Promise<number> {
+  await send(options, 'checkpoint', { name })
+  return done(`Saved checkpoint "${name}"`)
+}
+
+export async function reset(options: ControlOptions, name: string | undefined): Promise<number> {
+  await send(options, 'reset', { name })
+  return done(`Reset cluster "${options.name}" to ${name === undefined ? 'its state after start' : `checkpoint "${name}"`}`)
+}
+
+export async function clock(options: ControlOptions, duration?: string): Promise<number> {
+  print(
+    await (duration === undefined ? send(options, 'now') : send(options, 'advance', { duration })),
+    options.json === true,
+    ({ now }) => now,
+  )
+  return exitCodes.ok
+}
+
+export async function listNodes(options: ControlOptions): Promise<number> {
+  print(await send(options, 'node-list'), options.json === true, (nodes) =>
+    table(
+      ['NAME', 'STATE'],
+      nodes.map(({ name, state }) => [name, state]),
+    ),
+  )
+  return exitCodes.ok
+}
+
+export async function addNode(options: AddOptions, name: string | undefined): Promise<number> {
+  const { label: labels = {}, capacity = {}, taint: taints } = options
+  const node = await send(options, 'node-add', { labels, capacity, taints, ...(name === undefined ? {} : { name }) })
+  print(node, options.json === true, ({ metadata }) => metadata.name)
+  return exitCodes.ok
+}
+
+export async function changeNode(options: ControlOptions, verb: 'stop' | 'start' | 'remove', name: string): Promise<number> {
+  await send(options, `node-${verb}`, { name })
+  return done(`Node "${name}" is ${{ stop: 'stopped', start: 'ready', remove: 'removed' }[verb]}`)
+}

@@ -1,0 +1,67 @@
+/** The command socket's routes for checkpoints, the clock and nodes: POST /control/NAME, with JSON in and out. */
+import { type IncomingMessage, request } from 'node:http'
+import { json } from 'node:stream/consumers'
+import { CodedError, fromWire, messageOf, type WireError } from '../base/errors.js'
+import type { CallOptions, Checkpoint, Cluster, NodeOptions } from '../index.js'
+
+/** Each holds a copy of all objects. */
+const checkpointsMax = 32
+
+type Named = CallOptions & { readonly name: string }
+
+function controlsOf(cluster: Cluster) {
+  const checkpoints = new Map<string, Checkpoint>()
+  const now = () => ({ now: cluster.clock.now().toISOString() })
+  return {
+    async checkpoint({ name, ...options }: Named) {
+      if (!checkpoints.has(name) && checkpoints.size >= checkpointsMax)
+        throw new CodedError('InvalidOption', `Cannot keep more than ${checkpointsMax} checkpoints; reuse a name`)
+      checkpoints.set(name, await cluster.checkpoint(options))
+    },
+    reset({ name, ...options }: CallOptions & { readonly name: string | undefined }) {
+      if (name !== undefined && !checkpoints.has(name))
+        throw new CodedError(
+          'InvalidOption',
+          `Cannot reset to "${name}": no checkpoint has this name; there are: ${[...checkpoints.keys()].join(', ') || 'none'}`,
+        )
+      return cluster.reset(name === undefined ? undefined : checkpoints.get(name), options)
+    },
+    now,
+    advance: ({ duration, ...options }: CallOptions & { readonly duration: string }) => cluster.clock.advance(duration, options).then(now),
+    'node-list': () => cluster.nodes.list(),
+    'node-add': (options: NodeOptions) => cluster.nodes.add(options),
+    'node-stop': ({ name, ...options }: Named) => cluster.nodes.stop(name, options),
+    'node-start': ({ name, ...options }: Named) => cluster.nodes.start(name, options),
+    'node-remove': ({ name, ...options }: Named) => cluster.nodes.remove(name, options),
+  }
+}
+
+export type Controls = ReturnType<typeof controlsOf>
+
+/** Returns a handler that resolves with the body of the response. */
+export function serveControls(cluster: Cluster): (incoming: IncomingMessage) => Promise<unknown> {
+  const controls = controlsOf(cluster)
+  return async (incoming) => {
+    const name = incoming.url?.slice('/control/'.length) ?? ''
+    if (!Object.hasOwn(controls, name)) throw new CodedError('NotFound', `Cannot run "${name}": no such command`)
+    return (await controls[name as keyof Controls]((await json(incoming)) as never)) ?? {}
+  }
+}
+
+/** Rejects with the cluster's CodedError, or 'NotRunning'. */
+export async function sendControl(socketPath: string, name: keyof Controls, params: object, timeoutMs: number): Promise<unknown> {
+  const exchange = async () => {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      // The cluster's own timeout comes first, and says more.
+      const outgoing = request({ socketPath, method: 'POST', path: `/control/${name}`, timeout: timeoutMs + 10_000 }, resolve)
+      outgoing.on('timeout', () => outgoing.destroy(new Error('the request timed out'))).on('error', reject)
+      outgoing.end(JSON.stringify({ ...params, timeoutMs }))
+    })
+    return { status: response.statusCode, body: await json(response) }
+  }
+  const { status, body } = await exchange().catch((error: unknown) => {
+    throw new CodedError('NotRunning', `Cannot reach the cluster: ${messageOf(error)}`)
+  })
+  if (status !== 200) throw fromWire(body as WireError)
+  return body
+}

@@ -1,0 +1,111 @@
+/** Run by test-api-runtimes.test.ts. */
+import { randomUUID } from 'node:crypto'
+import { readdir, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import t from 'tap'
+import { createCluster, openImageStore } from '../../src/index.js'
+import { deployment, service } from '../support/manifests.js'
+import { eventually } from '../support/network-cluster.js'
+
+const runtime = process.env.RUNTIME
+if (runtime === 'oci') await (await openImageStore()).import(process.env.ARCHIVE)
+const options = { runtime, nodes: 1, replicas: 1, dataDir: `${tmpdir()}/cluster` }
+let cluster = await createCluster(options)
+const { client } = cluster
+t.teardown(() => cluster.stop())
+const test = (name, body) => t.test(name, { timeout: 200_000 }, body)
+
+const marker = randomUUID()
+const script = `trap 'exit' TERM; cd $(mktemp -d); echo hello | tee index.html; busybox httpd -f -p $BIND:8080 & wait # ${marker}`
+const container = {
+  name: 'main',
+  image: 'busybox',
+  imagePullPolicy: 'IfNotPresent',
+  command: ['sh', '-c', script],
+  env: [{ name: 'BIND', ...(runtime === 'oci' ? { value: '0.0.0.0' } : { valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } }) }],
+  ports: [{ name: 'http', containerPort: 8080 }],
+  readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 20 },
+}
+
+async function serve(name, nodeName) {
+  await cluster.apply([
+    deployment(name, 1, { nodeName, containers: [container] }),
+    service(name, { ports: [{ port: 80, targetPort: 'http' }] }),
+  ])
+  await cluster.waitFor(`deployment/${name}`, 'Available', { timeoutMs: 90_000 })
+}
+
+async function page() {
+  await using forward = await client.portForward('service/web', 80)
+  return await (await fetch(forward.url)).text()
+}
+
+async function hasContainers() {
+  const commands = await Promise.all((await readdir('/proc')).map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')))
+  return commands.some((command) => command.includes(marker))
+}
+
+await test('logs, exec and port-forward on an added node', async (t) => {
+  await cluster.nodes.add({ name: 'extra' })
+  await serve('web', 'extra')
+  t.equal(await client.logs('deployment/web'), 'hello\n')
+  const result = await client.exec('deployment/web', ['sh', '-c', 'wc -c; echo é >&2; exit 3'], { stdin: 'x'.repeat(300_000) })
+  t.same(result, { stdout: '300000\n', stderr: 'é\n', exitCode: 3 })
+  await t.rejects(client.exec('deployment/web', ['no-such-program']), { code: 'ExecFailed' })
+  await t.rejects(client.logs('deployment/web', { container: 'other' }), { code: 'BadRequest' })
+  t.equal(await page(), 'hello\n')
+})
+
+await test('stopping a node kills its containers, and start and reset bring them back', async (t) => {
+  const serving = await cluster.checkpoint()
+  t.ok(await hasContainers())
+  await cluster.nodes.stop('extra')
+  t.notOk(await hasContainers())
+  await cluster.nodes.start('extra')
+  await eventually(t, page, /hello/, 'after start')
+  await cluster.reset()
+  t.notOk(await hasContainers())
+  await cluster.reset(serving)
+  t.equal(await page(), 'hello\n')
+  await cluster.reset()
+})
+
+await test('a new node reuses the addresses of a removed one, and reset stops containers', async (t) => {
+  await cluster.nodes.add({ name: 'second' })
+  const empty = await cluster.checkpoint()
+  await Promise.all([serve('web', 'second'), serve('client', 'node-1')])
+  const { clusterIP } = (await client.get('service/web')).spec
+  if (runtime === 'oci')
+    await eventually(
+      t,
+      async () => (await client.exec('deploy/client', ['timeout', '3', 'wget', '-qO-', clusterIP])).stdout,
+      /hello/,
+      'across nodes',
+    )
+  await cluster.reset(empty)
+  t.notOk(await hasContainers())
+})
+
+await test('advancing the clock ends a crash loop back-off', async (t) => {
+  const containers = [{ ...container, command: ['sh', '-c', 'echo broken; exit 1'] }]
+  await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'crash' }, spec: { containers } })
+  // The third back-off alone is longer than the timeout of waitFor().
+  for (let restarts = 1; restarts <= 4; restarts++) {
+    if (restarts > 1) await cluster.clock.advance('1m')
+    await cluster.waitFor(
+      'pod/crash',
+      ({
+        status: {
+          containerStatuses: [one],
+        },
+      }) => one.restartCount >= restarts && !one.state.running,
+    )
+  }
+  t.match(await cluster.diagnostics(), 'crash/main: broken')
+})
+
+await test('an added node returns with the data directory', async (t) => {
+  await cluster.stop()
+  cluster = await createCluster(options)
+  t.match(await cluster.actors().then((actors) => actors.find(({ name }) => name === 'kubelet-second')), { state: 'running' })
+})

@@ -1,0 +1,85 @@
+/** Runs the examples of the embedding and operator guides as typed, and checks what the guide says about the test runners. */
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import t from 'tap'
+import { docExamples } from '../support/doc-examples.js'
+import { noKubectl } from '../support/kubectl.js'
+
+t.setTimeout(600_000)
+t.beforeEach((t) => t.setTimeout(240_000))
+
+function project(page) {
+  const examples = docExamples(t, page)
+  writeFileSync(join(examples.dir, 'package.json'), '{}')
+  for (const name of ['vitest', '@kubernetes', '.bin/vitest', '.bin/jest'])
+    symlinkSync(resolve(import.meta.dirname, '../../../node_modules', name), join(examples.dir, 'node_modules', name))
+  return examples
+}
+
+const { dir, sh, block } = project('docs/guides/embed.md')
+const operator = project('docs/guides/operator.md')
+
+t.test('node:test', async (t) => t.match((await sh(block('node:test', 'sh'))).stdout, /pass 2/))
+t.test('Vitest', async (t) => t.match((await sh(block('Vitest', 'sh'))).stdout, /2 passed/))
+t.test('Jest', async (t) => t.match((await sh(block('Jest', 'sh'))).stderr, /2 passed/))
+t.test('the operator', async (t) => t.match((await operator.sh(operator.block('The tests', 'sh'))).stdout, /pass 5/))
+
+t.test('other languages', { skip: noKubectl() }, async (t) => {
+  t.match((await sh(block('Other languages', 'sh'))).stdout, /condition met\n(.*\n)?node\/gpu-1\nnode\/node-1\ndeployment.apps\/web\n$/)
+})
+
+const runners = {
+  vitest: {
+    extension: 'mjs',
+    head: "import { useCluster } from 'troupe/vitest'; import fs from 'node:fs'; vi.useFakeTimers()",
+    flags: 'run --globals --no-isolate --maxWorkers 1 --testTimeout 60000 --hookTimeout 60000',
+  },
+  jest: {
+    extension: 'js',
+    head: "const { useCluster } = require('troupe/jest'), fs = require('node:fs'); jest.useFakeTimers()",
+    flags: '--runInBand',
+  },
+}
+
+for (const [runner, { extension, head, flags }] of Object.entries(runners))
+  t.test(`${runner}: two files share a cluster under fake timers, and a failure shows diagnostics`, async (t) => {
+    const source = `${head}
+      const cluster = useCluster({ nodes: 0, runtime: 'sim', replicas: 1 })
+      beforeAll(() => cluster.client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'once-per-file' } }))
+      test('fails', async () => {
+        await cluster.apply('web.yaml')
+        expect(1).toBe(2)
+      })
+      test('passes', async () => {
+        expect(await cluster.client.list('deployments')).toEqual([])
+        await cluster.client.get('secret/once-per-file')
+        fs.appendFileSync('${runner}.log', cluster.dataDir + '\\n')
+      })`
+    for (const name of ['a', 'b']) writeFileSync(join(dir, `shared-${runner}-${name}.test.${extension}`), source)
+    const { stdout, stderr } = await sh(`NO_COLOR=1 ${runner} ${flags} shared-${runner}`, 1)
+    t.match(stdout + stderr, /Tests:? +2 failed.* 2 passed/)
+    t.match(stdout + stderr, /when the test failed:\s+Deployments:\s+default\/web 0\/2 ready/)
+    const [first, second] = readFileSync(join(dir, `${runner}.log`), 'utf8').split('\n')
+    t.equal(second, first)
+    t.notOk(existsSync(first), 'the cluster was stopped')
+  })
+
+t.test('two commands with clusters of the same name each reach their own', async (t) => {
+  const script = `
+    troupe node add $1; touch $1; until [ -e left ] && [ -e right ]; do sleep 0.1; done
+    troupe node stop $1 --name ci; troupe node list --json
+    troupe ps | grep -c kubelet-
+    troupe node start other || echo $?
+    troupe down; troupe status || echo $?`
+  writeFileSync(join(dir, 'inside.sh'), script)
+  const run = async (name) => {
+    const { stdout } = await sh(`troupe up --name ci --runtime sim --nodes 0 --disable controllers -- sh -e inside.sh ${name}`)
+    t.equal(stdout, `${name}\n[{"name":"${name}","state":"stopped"}]\n1\n4\n3\n`)
+  }
+  await Promise.all([run('left'), run('right')])
+})
+
+t.test('the start timeout names the actor', async (t) => {
+  const { stderr } = await sh('troupe up --runtime sim --nodes 0 --start-timeout 1ms -- true', 1)
+  t.match(stderr, /within 1 ms.*Waiting for .*apiserver \(/)
+})
