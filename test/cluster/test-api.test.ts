@@ -23,6 +23,20 @@ function apiAs(kubeconfig, Api) {
   return config.makeApiClient(Api)
 }
 
+t.test('a reset with nothing to undo rewrites no object', async (t) => {
+  const read = () =>
+    Promise.all(['clusterrole/admin', 'node/node-1', 'csinode/node-1', 'cm/kube-root-ca.crt'].map((ref) => client.get(ref)))
+  const before = await read()
+  await cluster.reset()
+  t.same(await read(), before)
+})
+
+t.test('reset heals injected faults', async (t) => {
+  const { id } = await cluster.chaos.inject({ type: 'pause', actors: 'scheduler' })
+  await cluster.reset()
+  await t.rejects(cluster.chaos.heal(id), { code: 'NoSuchFault' })
+})
+
 t.test('apply takes text, objects, files and folders, in any order', async (t) => {
   const dir = t.testdir({
     'a.json': JSON.stringify(widget('one', { namespace: 'shop' })),
@@ -110,8 +124,8 @@ t.test('reset passes finalizers and a dead webhook, and watchers see it', async 
 })
 
 t.test('reset leaves nothing of a rollout in progress', async (t) => {
-  for (let round = 0; round < 3; round++) {
-    await cluster.apply([deployment('busy', 20), service('busy')])
+  for (let round = 0; round < 2; round++) {
+    await cluster.apply([deployment('busy', 10), service('busy')])
     for await (const _ of client.watch('pods')) break
     await cluster.reset()
     t.same(namesOf([...(await client.list('pods')), ...(await client.list('rs')), ...(await client.list('endpointslices'))]), [

@@ -5,6 +5,7 @@ import { namespaces, pods } from '../../client/resources.js'
 import type { Started } from '../lifecycle.js'
 import type { Connection } from './connection.js'
 import { isReady } from './diagnostics.js'
+import { completeInitialState, readInitialState } from './initial-state.js'
 import type { InjectedFaults } from './injected-faults.js'
 import { decode, type Keyspace, prefixes, type Snapshot } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
@@ -21,9 +22,10 @@ interface Saved {
   readonly faults: readonly string[]
 }
 
+/** A controller that keeps creating the same object must not hold up a reset. */
 const sweepsMax = 5
+const sweepMsMax = 15_000
 const pollMs = 10
-const bootstrapMsMax = 20_000
 const garbageCollector = 'garbage-collector-controller'
 
 export class Checkpoints {
@@ -43,17 +45,16 @@ export class Checkpoints {
     this.#pool = pool
   }
 
-  /** Saves the default checkpoint. It waits for the objects that controllers add to a new cluster, or every reset would remove them. */
   async saveInitial(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#connection
-    const began = clock.monotonic()
-    for (;;) {
-      const { snapshot } = await this.#keyspace.read(signal)
-      this.#initial = { snapshot, nodes: this.#pool.list(), faults: [] }
-      const waitedMs = clock.monotonic() - began
-      if (this.#cluster.surroundings.store?.founding === false || waitedMs > bootstrapMsMax || this.#isBootstrapped(snapshot)) return
-      await sleep(clock, pollMs + waitedMs / 4, signal)
-    }
+    const nodes = this.#pool.list()
+    const actors = this.#cluster.surroundings.store?.founding === false ? [] : this.#cluster.supervisor.names()
+    const bootstrap = { keyspace: this.#keyspace, clock: this.#connection.clock, actors, nodes: nodes.map(({ name }) => name) }
+    const snapshot = await readInitialState(bootstrap, signal)
+    this.#initial = { snapshot, nodes, faults: [] }
+    // Checkpoints and resets queue behind this. If it fails, the controllers add these fields again after each reset.
+    this.#connection
+      .exclusive('complete the initial checkpoint', {}, (own) => completeInitialState(bootstrap, snapshot, own))
+      .catch(() => {})
   }
 
   take(options: CallOptions = {}): Promise<Checkpoint> {
@@ -144,44 +145,18 @@ export class Checkpoints {
 
   /** Returns the final state. */
   async #sweep(saved: Snapshot, before: Snapshot, signal: AbortSignal): Promise<Snapshot> {
-    for (let sweeps = 0; ; sweeps++) {
+    const { clock } = this.#connection
+    const deadline = clock.monotonic() + sweepMsMax
+    for (let sweeps = 1; ; sweeps++) {
       await this.#settle(signal)
       const { snapshot } = await this.#keyspace.read(signal)
       const writes = planSweep(saved, before, snapshot)
-      if (writes.length === 0 || sweeps === sweepsMax) return snapshot
       await this.#keyspace.write(writes, signal)
+      if (writes.length === 0 || sweeps === sweepsMax || clock.monotonic() > deadline) return snapshot
     }
   }
 
   #settle(signal: AbortSignal): Promise<number> {
     return settle(this.#connection, this.#cluster.supervisor, this.#keyspace, signal)
   }
-
-  #isBootstrapped(snapshot: Snapshot): boolean {
-    const actors = new Set(this.#cluster.supervisor.names())
-    const inEveryNamespace = (resource: string, name: string) =>
-      ['default', 'kube-system', 'kube-public', 'kube-node-lease'].every((namespace) =>
-        snapshot.has(`/registry/${resource}/${namespace}/${name}`),
-      )
-    const nodes = this.#pool.list().flatMap(({ name }) => decode(snapshot.get(prefixes.nodes + name)) ?? [])
-    const isDone = {
-      'serviceaccount-controller': inEveryNamespace('serviceaccounts', 'default'),
-      'root-ca-certificate-publisher-controller': inEveryNamespace('configmaps', 'kube-root-ca.crt'),
-      'clusterrole-aggregation-controller': isAggregated(snapshot),
-      'node-lifecycle-controller': nodes.every(
-        ({ spec }) => !spec.taints?.some(({ key }: { key: string }) => key === 'node.kubernetes.io/not-ready'),
-      ),
-      'ttl-controller': nodes.every(({ metadata }) => metadata.annotations?.['node.alpha.kubernetes.io/ttl']),
-    }
-    return (
-      nodes.every(({ metadata }) => snapshot.has(`/registry/csinodes/${metadata.name}`)) &&
-      Object.entries(isDone).every(([actor, done]) => done || !actors.has(actor))
-    )
-  }
-}
-
-/** The rules of `view` reach `admin` last, by way of `edit`. */
-function isAggregated(snapshot: Snapshot): boolean {
-  const admin = decode(snapshot.get('/registry/clusterroles/admin'))
-  return !admin || admin.rules?.some(({ resources }: { resources?: string[] }) => resources?.includes('pods/log')) === true
 }

@@ -5,7 +5,7 @@ import { type Connection, untilAborted } from './connection.js'
 import type { Keyspace } from './keyspace.js'
 
 /** A cluster that is written to all the time, or has a hung actor, never comes to rest. */
-const settleMsMax = 3_000
+const settleMsMax = 6_000
 const roundsMax = 100
 const kubeletsMax = 20
 const pauseMs = 1

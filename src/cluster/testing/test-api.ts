@@ -50,8 +50,9 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     clock,
     chaos: faults.chaos,
     nodes: createNodes({ connection, pool, settings, clock }),
+    // Queued, so that the roles admin, edit and view have their rules by then.
     kubeconfigFor: (identity, options = {}) =>
-      connection.call('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),
+      connection.exclusive('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),
     webhooks: createWebhooks(connection, cluster.surroundings, apply),
     diagnostics: () => describeCluster(connection, () => describeActors(supervisor)),
   }
