@@ -14,6 +14,9 @@ import type { TestApi } from './testing/types.js'
 import { controllerNames } from './topology.js'
 import type { Cluster, Progress } from './types.js'
 
+/** The parts behind each Cluster, for Troupe's own tools. Not public. */
+export const internals = new WeakMap<Cluster, Started>()
+
 /**
  * Starts a cluster and resolves when it is ready to use. On failure it cleans up and rejects with a CodedError (ClusterErrorCode).
  * `onProgress` is called for each step of the start.
@@ -31,7 +34,9 @@ export async function createCluster(options: ClusterOptions = {}, onProgress: (p
     signal?.addEventListener('abort', () => void lifecycle.stop(), { once: true })
     // The test API's code loads while the threads start.
     const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./testing/test-api.js')])
-    return clusterOf(lifecycle, started, await createTestApi(started, manifests))
+    const cluster = clusterOf(lifecycle, started, await createTestApi(started, manifests))
+    internals.set(cluster, started)
+    return cluster
   } catch (error) {
     await lifecycle.stop()
     if (signal?.aborted) throw new CodedError('Aborted', 'Cannot start the cluster: aborted', { cause: signal.reason })
