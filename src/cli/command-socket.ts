@@ -20,8 +20,8 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import { CodedError, messageOf } from '../base/errors.js'
 import type { ActorInfo, Cluster } from '../index.js'
 import { formatHeader, formatRecord } from '../trace/file.js'
-import { streamJournal } from './journal-socket.js'
 import { serveControls } from './control-socket.js'
+import { streamJournal } from './journal-socket.js'
 import { serveStore } from './store-socket.js'
 
 export interface ClusterStatus {

@@ -48,7 +48,7 @@ export async function describeCluster(connection: Connection, actors: () => Prom
   const text = await sections(connection, {
     'Actors with problems': async () =>
       (await actors())
-        .filter(({ state, restarts, problems }) => state !== 'running' || restarts > 0 || problems)
+        .filter(({ state, lastExit = 'shutdown', problems }) => state !== 'running' || !lastExit.startsWith('shutdown') || problems)
         .map(({ name, state, restarts, lastExit = [], problems = [] }) =>
           [`${name} ${state}, ${restarts} restarts`, lastExit, problems].flat().join('; '),
         ),

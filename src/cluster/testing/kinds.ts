@@ -71,6 +71,9 @@ type BuiltIn = Record<'customresourcedefinition' | 'customresourcedefinitions' |
 
 type Named<Name extends string> = Lowercase<Name> extends keyof BuiltIn ? BuiltIn[Lowercase<Name>] : Unstructured
 
+/** Like NoInfer, which needs TypeScript 5.4. */
+type NotInferred<T> = [T][T extends unknown ? 0 : never]
+
 /** `Given` if the caller passed a type argument, otherwise the type that `Ref` names. */
 export type ObjectOf<Ref, Given = never> = [Given] extends [never]
   ? Ref extends `${infer Name}/${string}`
@@ -78,4 +81,4 @@ export type ObjectOf<Ref, Given = never> = [Given] extends [never]
     : Ref extends string
       ? Named<Ref>
       : Unstructured
-  : Given
+  : NotInferred<Given>
