@@ -6,7 +6,7 @@ import { credentialsFor } from '../../images/credentials.js'
 import { parseImage } from '../runtime/images.js'
 import type { PulledImage } from '../runtime/runtime.js'
 import { decodeText } from './environment.js'
-import type { KubeletParts } from './pod-actions.js'
+import type { KubeletParts } from './parts.js'
 import { podReference } from './pod-state.js'
 
 export async function ensureImage(

@@ -1,60 +1,20 @@
 /** The work behind a pod's actions: volumes, starting and stopping containers, and removing every trace. */
 
-import type { Container, Node, Pod, Service, Volume } from '../../api/types/core-v1.js'
+import type { Container, Pod, Service, Volume } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
-import type { Client } from '../../client/client.js'
-import type { EventRecorder } from '../../client/events.js'
 import { clusterTrustBundles, configMaps, endpoints, persistentVolumeClaims, persistentVolumes, secrets } from '../../client/resources.js'
-import type { Context } from '../../kernel/context.js'
-import type { AddressPool } from '../network/ipam.js'
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
-import type { KubeletConfig } from './config.js'
 import { containerConfig } from './container-config.js'
 import { ConfigError, type EnvironmentSources } from './environment.js'
-import type { HostPorts } from './host-ports.js'
 import { ensureImage } from './image-pull.js'
-import type { ObjectCache } from './object-cache.js'
-import type { PodCertificates } from './pod-certificates.js'
+import type { KubeletParts } from './parts.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
-import {
-  containerReference,
-  containerSpec,
-  type PodAction,
-  type PodEvent,
-  type PodState,
-  podReference,
-  type ResizeRefusal,
-} from './pod-state.js'
-import { type Prober, runHandler } from './probes.js'
+import { containerReference, containerSpec, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
-import type { TokenSource } from './tokens.js'
-import { nestedMountPoints, type VolumeContent, type VolumePlace, type VolumeSources, type Volumes, volumeContent } from './volumes.js'
-
-/** What all pods of a kubelet share. */
-export interface KubeletParts {
-  readonly context: Context
-  readonly config: KubeletConfig
-  readonly client: Client
-  readonly runtime: Runtime
-  readonly volumes: Volumes
-  readonly prober: Prober
-  readonly recorder: EventRecorder
-  readonly objects: ObjectCache
-  readonly tokens: TokenSource
-  readonly certificates: PodCertificates
-  readonly addresses: AddressPool
-  readonly hostPorts: HostPorts
-  readonly nodeIp: string
-  /** Why this node does not give a Pod's containers the resources that its spec asks for by now. */
-  judgeResize(state: PodState): Promise<ResizeRefusal | undefined>
-  runtimeInfo(): Promise<RuntimeInfo>
-  /** The pod as the API knows it: for a static pod, its mirror pod. */
-  apiPod(pod: Pod): Pod
-  node(): Node
-  services(): readonly Service[]
-}
+import { nestedMountPoints, type VolumeContent, type VolumePlace, type VolumeSources, volumeContent } from './volumes.js'
 
 /** What was prepared for a pod's containers. */
 export interface PodGround {

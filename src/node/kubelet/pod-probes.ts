@@ -1,6 +1,6 @@
 /** Keeps one probe loop running for each probe that a pod's containers need in their current state. */
 import type { Container, Probe } from '../../api/types/core-v1.js'
-import type { KubeletParts } from './pod-actions.js'
+import type { KubeletParts } from './parts.js'
 import { type ContainerRecord, containerReference, containerSpec, type PodEvent, type PodState } from './pod-state.js'
 import { type ProbeLoop, runProbe, startProbeLoop } from './probes.js'
 

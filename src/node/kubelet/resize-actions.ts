@@ -1,6 +1,6 @@
 /** Applies a resize through the runtime. resize.ts decides when. */
 import type { ContainerResources } from '../runtime/runtime.js'
-import type { KubeletParts } from './pod-actions.js'
+import type { KubeletParts } from './parts.js'
 import { bytesOf, runtimeResources, sandboxResources, withPodLimits } from './pod-resources.js'
 import type { PodAction, PodState } from './pod-state.js'
 import { allocatedPod } from './resize.js'

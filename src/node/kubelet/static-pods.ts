@@ -8,7 +8,7 @@ import { messageOf } from '../../base/errors.js'
 import { pods } from '../../client/resources.js'
 import { isAlreadyExists } from '../../client/status-error.js'
 import { nodeReference } from './node-status.js'
-import type { KubeletParts } from './pod-actions.js'
+import type { KubeletParts } from './parts.js'
 import type { PodManager } from './pod-manager.js'
 import { isStaticPod } from './pod-state.js'
 

@@ -10,7 +10,7 @@ import { sleep, type Timer } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { compareResourceVersions, pods } from '../../client/resources.js'
 import { isConflict, isNotFound, reasonOf } from '../../client/status-error.js'
-import type { KubeletParts } from './pod-actions.js'
+import type { KubeletParts } from './parts.js'
 
 export interface StatusSync {
   push(status: PodStatus): void

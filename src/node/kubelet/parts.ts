@@ -1,0 +1,38 @@
+/** The services that all pods of a kubelet share. */
+import type { Node, Pod, Service } from '../../api/types/core-v1.js'
+import type { Client } from '../../client/client.js'
+import type { EventRecorder } from '../../client/events.js'
+import type { Context } from '../../kernel/context.js'
+import type { AddressPool } from '../network/ipam.js'
+import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
+import type { KubeletConfig } from './config.js'
+import type { HostPorts } from './host-ports.js'
+import type { ObjectCache } from './object-cache.js'
+import type { PodCertificates } from './pod-certificates.js'
+import type { PodState, ResizeRefusal } from './pod-state.js'
+import type { Prober } from './probes.js'
+import type { TokenSource } from './tokens.js'
+import type { Volumes } from './volumes.js'
+
+export interface KubeletParts {
+  readonly context: Context
+  readonly config: KubeletConfig
+  readonly client: Client
+  readonly runtime: Runtime
+  readonly volumes: Volumes
+  readonly prober: Prober
+  readonly recorder: EventRecorder
+  readonly objects: ObjectCache
+  readonly tokens: TokenSource
+  readonly certificates: PodCertificates
+  readonly addresses: AddressPool
+  readonly hostPorts: HostPorts
+  readonly nodeIp: string
+  /** Why this node does not give a Pod's containers the resources that its spec asks for by now. */
+  judgeResize(state: PodState): Promise<ResizeRefusal | undefined>
+  runtimeInfo(): Promise<RuntimeInfo>
+  /** The pod as the API knows it: for a static pod, its mirror pod. */
+  apiPod(pod: Pod): Pod
+  node(): Node
+  services(): readonly Service[]
+}
