@@ -12,9 +12,6 @@ import type { EncryptionSettings } from './encryption/protocol.js'
 import type { FlowControlSettings } from './flowcontrol/protocol.js'
 import type { NamedCertificate } from './ports/listener.js'
 
-/** With the value 'true', JSON watch events come without managedFields. */
-export const omitManagedFieldsHeader = 'troupe-omit-managed-fields'
-
 /** One request in HTTP's terms. Header names are lower case. */
 export interface ApiRequest {
   readonly method: string

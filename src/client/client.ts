@@ -5,8 +5,8 @@
  */
 
 import { exactJson, parseExact } from '../api/codec/exact-json.js'
+import { omitManagedFieldsHeader } from '../api/meta/headers.js'
 import { ApiError, type Status } from '../api/meta/status.js'
-import { omitManagedFieldsHeader } from '../apiserver/protocol.js'
 import { type Clock, sleep } from '../base/clock.js'
 import { type ApiObject, pathOf, type ResourceType } from './resources.js'
 import { apiErrorOf } from './status-error.js'

@@ -9,6 +9,7 @@
  */
 
 import { toYaml } from '../../api/codec/yaml-text.js'
+import { omitManagedFieldsHeader } from '../../api/meta/headers.js'
 import { ApiError, internalError, timeout } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { unreachable } from '../../base/assert.js'
@@ -27,7 +28,6 @@ import type { ApiFaultStage } from '../faults/stage.js'
 import type { FlowControl } from '../flowcontrol/control.js'
 import type { RequestMetrics } from '../metrics/requests.js'
 import type { Incoming, Reply, Serve } from '../ports/listener.js'
-import { omitManagedFieldsHeader } from '../protocol.js'
 import { type Encoded, type Encoding, encodeList, encodeObject, encodeStatus, includeObjectOf, streamList } from '../response/encoding.js'
 import { isLarge } from '../response/list-stream.js'
 import { negotiate, negotiateError } from '../response/negotiation.js'
