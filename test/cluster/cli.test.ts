@@ -83,7 +83,7 @@ t.test('a cluster in the background', async (t) => {
     const listed = await command('ps', ...name)
     t.equal(listed.code, 0)
     const [header, ...lines] = listed.stdout.trim().split('\n')
-    t.match(header, /^ACTOR +ROLE +SUPERVISOR +STATE +INCARNATION +RESTARTS +MAILBOX +HEAP +CPU +LAST EXIT$/)
+    t.match(header, /^ACTOR +ROLE +SUPERVISOR +STATE +INCARNATION +RESTARTS +MAILBOX +HEAP +CPU +LAST EXIT +NOTES$/)
     for (const actor of ['store-1', 'store-2', 'store-3', 'apiserver', 'scheduler', 'kubelet-node-1', 'proxy-node-1'])
       t.ok(
         lines.some((line) => new RegExp(`^${actor} .* running +1 +0 `).test(line)),
@@ -101,7 +101,7 @@ t.test('a cluster in the background', async (t) => {
     })
     t.match(await command('kill', 'scheduler', ...name), { code: 0, stderr: 'Killed "scheduler"; its supervisor starts it again' })
     await until('the scheduler runs again', async () =>
-      /^scheduler .* running +2 +1 .* killed: killed by request$/m.test((await command('ps', ...name)).stdout),
+      /^scheduler .* running +2 +1 .* killed: killed by request +-$/m.test((await command('ps', ...name)).stdout),
     )
   })
 

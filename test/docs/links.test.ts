@@ -1,0 +1,34 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import t from 'tap'
+
+const root = resolve(import.meta.dirname, '../../..')
+const pagesIn = (folder) =>
+  readdirSync(join(root, folder), { recursive: true })
+    .filter((file) => file.endsWith('.md'))
+    .map((file) => join(root, folder, file))
+const anchorsOf = (page) =>
+  [...readFileSync(page, 'utf8').matchAll(/^#+ (.*)$/gm)].map(([, title]) =>
+    title
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+const links = [join(root, 'README.md'), ...pagesIn('docs'), ...pagesIn('src')].flatMap((page) =>
+  [...readFileSync(page, 'utf8').matchAll(/\]\(([\w./-]*)(?:#([\w-]+))?\)/g)].map(([, path, anchor]) => ({
+    page,
+    target: path ? resolve(dirname(page), path) : page,
+    anchor,
+  })),
+)
+
+t.strictSame(
+  links.filter(({ target, anchor }) => !existsSync(target) || (anchor && !anchorsOf(target).includes(anchor))),
+  [],
+  'every link has a target',
+)
+t.strictSame(
+  pagesIn('docs').filter((page) => !links.some((link) => link.target === page && link.page !== page)),
+  [],
+  'every page is linked',
+)

@@ -1,0 +1,21 @@
+/** The README's examples, run as typed. */
+import t from 'tap'
+import { docExamples } from '../support/doc-examples.js'
+import { imageArchive, missingForImages } from '../support/images.js'
+import { noKubectl } from '../support/kubectl.js'
+
+for (const runtime of ['oci,process', 'process'])
+  t.test(`first steps with --runtime ${runtime}`, { skip: noKubectl() || missingForImages(['busybox']) }, async (t) => {
+    const { block, sh, up } = docExamples(t, 'README.md')
+    await sh(`troupe image import '${await imageArchive('busybox')}'`)
+    await up(`TROUPE_REGISTRY_MIRRORS='*=off' troupe up --runtime ${runtime}`)
+    t.match((await sh(block('First steps', 'sh'))).stdout, /successfully rolled out\nhello\n[\s\S]*store-1 .*killed/)
+  })
+
+t.test('one example for each use', async (t) => {
+  const { block, sh, js } = docExamples(t, 'README.md')
+  t.equal((await js(block('A cluster in a test', 'js'))).stdout, 'node-1\n')
+  t.match((await sh(block('Chaos testing', 'sh'))).stdout, /passed/i)
+  t.match((await sh(block('Studying concurrency', 'sh'))).stdout, 'split-brain')
+  t.equal((await sh('ls *.html')).stdout, 'report.html\nrun.html\n')
+})
