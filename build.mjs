@@ -47,6 +47,10 @@ const realTimeGlobals = {
   'process.nextTick': '__realTime.nextTick',
 }
 
+/** The etcd client also runs on the caller's thread, so it imports a build of grpc-js with the same replacements. */
+const etcdClientSource = 'src/etcd/drivers/client.ts'
+const grpcBundle = 'dist/src/etcd/drivers/grpc-js.cjs'
+
 function write(file, text) {
   mkdirSync(dirname(file), { recursive: true })
   writeFileSync(file, text)
@@ -104,6 +108,7 @@ async function compile(source) {
     define: usesRealTime ? realTimeGlobals : {},
   })
   let text = steadyShapes(code)
+  if (source === etcdClientSource) text = text.replace('"@grpc/grpc-js"', `"./${basename(grpcBundle)}"`)
   if (usesRealTime && code.includes('__realTime.'))
     text += `import { realTime as __realTime } from "./${relative(dirname(target), outputOf(realTimeSource))}";\n`
   write(target, map ? `${text}//# sourceMappingURL=${basename(target)}.map\n` : text)
@@ -131,6 +136,20 @@ async function bundleProgram(source) {
   writeCode(resolve(target))
 }
 
+async function bundleGrpc() {
+  if (modifiedAt(grpcBundle) >= Math.max(scriptModifiedAt, modifiedAt('package-lock.json'))) return
+  const realTime = relative(dirname(grpcBundle), outputOf(realTimeSource))
+  const { outputFiles } = await build({
+    ...bundling,
+    entryPoints: ['@grpc/grpc-js'],
+    format: 'cjs',
+    define: realTimeGlobals,
+    banner: { js: `"use strict"; const __realTime = require("${realTime}").realTime;` },
+    write: false,
+  })
+  write(grpcBundle, outputFiles[0].text.replaceAll('new Date()', 'new Date(__realTime.now())'))
+}
+
 const commonJsDir = 'dist/src/commonjs'
 
 /** Jest's sandbox has no import(). There, this file loads itself again through Node's own loader. */
@@ -149,8 +168,11 @@ const commonJsPlugin = {
     bundler.onLoad({ filter: /\.js$/ }, async ({ path }) => {
       const code = readFileSync(path, 'utf8')
       if (path.startsWith(resolve('dist'))) {
+        if (!/import[.(]/.test(code)) return undefined
         const own = JSON.stringify(relative(commonJsDir, `dist${path.slice(resolve('dist').length).replaceAll('\\', '/')}`))
-        return { contents: code.replaceAll('import.meta.url', `moduleUrl(${own})`).replace(/\bawait import\((?!")/g, 'await importModule(') }
+        return {
+          contents: code.replaceAll('import.meta.url', `moduleUrl(${own})`).replace(/\bawait import\((?!")/g, 'await importModule('),
+        }
       }
       if (!Object.keys(realTimeGlobals).some((name) => code.includes(name))) return undefined
       const banner = `"use strict"; const __realTime = require(${JSON.stringify(resolve(outputOf(realTimeSource)))}).realTime;`
@@ -235,6 +257,6 @@ const programs = [
 // A package build has no source maps, so a later development build cannot reuse it.
 const lastWasPackage = !existsSync('dist/test')
 if (has('--clean') || forPackage || lastWasPackage) rmSync('dist', { recursive: true, force: true })
-await finish(sources.map(compile))
+await finish([...sources.map(compile), bundleGrpc()])
 removeOrphans()
 await finish([...programs.map(bundleProgram), bundleCommonJs(), writeDescriptions(), ...(forPackage ? [writeDeclarations()] : [])])

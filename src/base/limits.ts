@@ -17,6 +17,8 @@ export const limits = {
   requestBodyBytesMax: 3 * 1024 * 1024,
   /** Nesting of a JSON or YAML document, as encoding/json's limit in Go. */
   documentDepthMax: 10_000,
+  /** Nodes in a cluster on the sim runtime. */
+  simulatedNodesMax: 2_000,
 } as const
 
 assert(limits.requestBodyBytesMax < limits.messageBytesMax, 'a request body fits into one message')

@@ -2,6 +2,7 @@
 
 import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
+import { limits } from '../base/limits.js'
 import type { ComponentArguments } from './arguments/catalogue.js'
 import type { KubeletSettings } from './arguments/kubelet-settings.js'
 import type { SchedulerSettings } from './arguments/scheduler-configuration.js'
@@ -193,7 +194,7 @@ export interface NodeSettings {
 
 /** Nodes that run containers each take a /24 of one /16. */
 const realNodesMax = 250
-const simulatedNodesMax = 2_000
+const { simulatedNodesMax } = limits
 const sparesMax = 4
 const apiServersMax = 5
 

@@ -2,9 +2,11 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { httpOutbound } from '../../src/apiserver/drivers/outbound.js'
 import { createPki } from '../../src/cluster/drivers/pki.js'
 import { probePort } from '../../src/cluster/drivers/port.js'
 import { renderKubeconfig } from '../../src/cluster/kubeconfig.js'
@@ -117,6 +119,15 @@ t.test('a real etcd can replace the launcher', { skip: noTool('etcd') }, async (
   const body = JSON.stringify({ key: btoa('/registry/deployments/default/web') })
   t.match(await (await fetch(`http://${etcd.endpoint}/v3/kv/range`, { method: 'POST', body })).json(), { count: '1' })
   await stop()
+})
+
+t.test("a webhook's caBundle may be its serving certificate", async (t) => {
+  const server = createServer({ cert: serving.serverCertificate, key: serving.serverKey }, (_, response) => response.end('reviewed'))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  const call = (ca) => httpOutbound.request({ url: `https://127.0.0.1:${server.address().port}`, ca }, { method: 'GET', timeoutMs: 60_000 })
+  t.equal((await call(serving.serverCertificate)).body, 'reviewed')
+  await t.rejects(call(serving.adminCertificate), { code: 'OutboundFailed' }, 'but not another certificate of the same CA')
 })
 
 t.test('a launcher exits when its parent is killed', async (t) => {

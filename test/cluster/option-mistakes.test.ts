@@ -63,6 +63,7 @@ t.test('errors name invisible characters', async (t) => {
     ['kubelet:\n\u00a0\u00a0max-pods: 1\n', /line 2.* non-breaking space/],
     ['disable:\n  -\u00a0dns\n', /line 2.* non-breaking space/],
     ['name: a\rnodes: b: c\r', /line 2.* CR line ends/],
+    ['kubelet:\n\tmax-pods: 1\n', /line 2.* not tabs/],
     ['name: a\n---\nnodes: 1\n', /several YAML documents/],
   ])
     t.throws(() => readConfigFile('c.yaml', text), { code: 'FileUnusable', message })

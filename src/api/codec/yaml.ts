@@ -58,6 +58,8 @@ export function parseYaml(source: string): YamlDocument {
 export function parseYamlDocuments(source: string): YamlDocument[] {
   return withWhitespaceHints(source, (text, lines) =>
     compose(text, false).flatMap((document) => {
+      const tab = document.errors.find(({ code }) => code === 'TAB_AS_INDENT')
+      if (tab) throw new YamlError(`yaml: line ${lines.of(tab.pos[0])}: ${wording(tab.message)}; indent with spaces, not tabs`)
       const parsed = read(document, lines)
       rejectNonBreakingSpaces(document, lines)
       return parsed.value === null ? [] : [parsed]

@@ -29,7 +29,8 @@ export function createAgents(dial?: Dial): Agents {
 function tlsAgent({ ca, certificate: cert, key, serverName: servername, insecure }: RemoteEndpoint): HttpsAgent {
   return new HttpsAgent({
     keepAlive: true,
-    ...(ca === undefined ? {} : { ca }),
+    // As in Go, any certificate of the bundle is a trust anchor. envtest's caBundle is the serving certificate itself.
+    ...(ca === undefined ? {} : { ca, allowPartialTrustChain: true }),
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),
     ...(servername === undefined ? {} : { servername }),

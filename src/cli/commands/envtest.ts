@@ -6,8 +6,8 @@ import { homedir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { limits } from '../../base/limits.js'
 import { makeDirectory } from '../../cluster/drivers/data-dir.js'
-import { resolveOptions } from '../../cluster/options.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 
@@ -28,7 +28,8 @@ export async function envtest({ nodes, controllers = nodes > 0, dir, json = fals
   if (process.platform === 'win32')
     throw new CodedError('InvalidOption', 'Cannot write envtest launchers on Windows: they are shell scripts. Use WSL 2.')
   // envtest hides the launchers' output, so a bad count is reported here.
-  resolveOptions({ nodes, runtime: 'sim' })
+  if (nodes > limits.simulatedNodesMax)
+    throw new CodedError('InvalidOption', `--nodes is ${nodes}, it must be at most ${limits.simulatedNodesMax}`)
   const extras = JSON.stringify({ controllers, nodes })
   const kubectl = await findKubectl()
   const scripts = {

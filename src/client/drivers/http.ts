@@ -40,7 +40,7 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
   const agent = secure
     ? new HttpsAgent({
         keepAlive: true,
-        ...(options.ca ? { ca: options.ca } : {}),
+        ...(options.ca ? { ca: options.ca, allowPartialTrustChain: true } : {}),
         ...(options.cert ? { cert: options.cert } : {}),
         ...(options.key ? { key: options.key } : {}),
         ...(options.serverName ? { servername: options.serverName } : {}),
