@@ -3,10 +3,15 @@
  * one of each, and so on; among those the patterns take turns, and within a pattern the actors. So the first hundred tell the most that a
  * hundred can.
  */
-import type { Point } from './points.js'
+
+interface Varied {
+  readonly kind: string
+  readonly pattern: string
+  readonly actor: string
+}
 
 /** The same points; their numbers stay. */
-export function byVariety(points: readonly Point[]): Point[] {
+export function byVariety<Point extends Varied>(points: readonly Point[]): Point[] {
   const rounds: Point[][] = []
   for (const alike of grouped(points, ({ kind }) => kind))
     for (const [round, point] of alike.entries()) {
@@ -19,7 +24,7 @@ export function byVariety(points: readonly Point[]): Point[] {
 }
 
 /** In order of their first ones. */
-function grouped(points: readonly Point[], keyOf: (point: Point) => string): Point[][] {
+function grouped<Point>(points: readonly Point[], keyOf: (point: Point) => string): Point[][] {
   const groups = new Map<string, Point[]>()
   for (const point of points) {
     const group = groups.get(keyOf(point))
@@ -30,7 +35,7 @@ function grouped(points: readonly Point[], keyOf: (point: Point) => string): Poi
 }
 
 /** The first of each list, then the second of each. */
-function inTurns(lists: readonly (readonly Point[])[]): Point[] {
+function inTurns<Point>(lists: readonly (readonly Point[])[]): Point[] {
   const longest = Math.max(0, ...lists.map(({ length }) => length))
   return Array.from({ length: longest }, (_, at) => lists.flatMap((list) => list[at] ?? [])).flat()
 }

@@ -1,0 +1,102 @@
+/** `troupe hunt`: runs a hunt, shows its progress, and writes the report and the plan files. */
+import { access, constants, mkdir, writeFile } from 'node:fs/promises'
+import { constants as os } from 'node:os'
+import { dirname, join } from 'node:path'
+import { toYaml } from '../../api/codec/yaml-text.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { type HuntOptions, type HuntProgress, type HuntResult, htmlReport, hunt, textReport } from '../../hunt/hunt.js'
+import type { Cluster, RuntimePreference } from '../../index.js'
+import { serveCommands } from '../command-socket.js'
+import { exitCodes } from '../exit-codes.js'
+import { print } from '../output.js'
+import { commandSocket, find, register, unregister } from '../registry.js'
+
+export interface HuntFlags extends Pick<HuntOptions, 'manifests' | 'serviceAccount' | 'faults' | 'ignore' | 'plan'> {
+  readonly workload?: string
+  readonly workloadCommand?: string
+  readonly budget?: number
+  readonly settle?: number
+  readonly recovery?: number
+  readonly timeout?: number
+  readonly out: string
+  readonly report?: string
+  readonly name?: string
+  readonly nodes: number
+  readonly runtime: RuntimePreference
+  readonly json?: boolean
+  readonly quiet?: boolean
+}
+
+const exitCodeByVerdict = { passed: exitCodes.ok, failed: exitCodes.violated, inconclusive: exitCodes.inconclusive }
+const barWidth = 20
+
+export async function runHunt(flags: HuntFlags, command: readonly string[]): Promise<number> {
+  const options = optionsOf(flags, command, await freeName(flags.name))
+  const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), quiet, json = false } = flags
+  for (const folder of [out, dirname(report)]) await writing(folder, mkdir(folder, { recursive: true }).then(() => access(folder, constants.W_OK)))
+  const stopped = new AbortController()
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
+  let unpublish = async (): Promise<void> => {}
+  const setup = async (cluster: Cluster): Promise<void> => {
+    unpublish = await publish(cluster, () => stopped.abort(exitCodes.inconclusive))
+  }
+  let result: HuntResult
+  try {
+    result = await hunt({ ...options, setup, signal: stopped.signal, ...(!quiet && { onProgress: showProgress }) })
+  } catch (error) {
+    if (stopped.signal.aborted) return stopped.signal.reason
+    throw error
+  } finally {
+    if (process.stderr.isTTY && !quiet) process.stderr.write('\r\x1b[2K')
+    await unpublish()
+  }
+  print(result, json, textReport)
+  // A replay must not overwrite the plan files of the hunt that it came from.
+  for (const [i, { plan }] of flags.plan ? [] : result.findings.entries()) {
+    const file = join(out, `finding-${i + 1}.yaml`)
+    await writing(file, writeFile(file, toYaml(plan)))
+    process.stderr.write(`Reproduce finding ${i + 1} with --plan ${file}\n`)
+  }
+  await writing(report, writeFile(report, htmlReport(result)))
+  if (!quiet) process.stderr.write(`Report: ${report}\n`)
+  return exitCodeByVerdict[result.verdict]
+}
+
+function optionsOf(flags: HuntFlags, command: readonly string[], name: string): HuntOptions {
+  const { manifests, serviceAccount, faults, ignore, plan, nodes, runtime, workloadCommand } = flags
+  const workload = workloadCommand ? { command: ['/bin/sh', '-c', workloadCommand] } : flags.workload
+  if (!workload) throw new CodedError('InvalidOption', 'Cannot start the hunt: --workload or --workload-command is required')
+  const times = { budgetMs: flags.budget, settleMs: flags.settle, recoveryMs: flags.recovery, timeoutMs: flags.timeout }
+  return { command, workload, manifests, serviceAccount, faults, ignore, plan, ...times, cluster: { name, nodes, runtime } } as HuntOptions
+}
+
+async function freeName(name: string | undefined): Promise<string> {
+  if (!(await find(name ?? 'hunt'))) return name ?? 'hunt'
+  if (name === undefined) return `hunt-${process.pid}`
+  throw new CodedError('InvalidOption', `Cannot start the hunt: cluster "${name}" is already running`)
+}
+
+async function writing(path: string, work: Promise<void>): Promise<void> {
+  await work.catch((error: unknown) => {
+    throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`)
+  })
+}
+
+/** Lets other commands find the cluster. Returns a function that undoes it. */
+async function publish(cluster: Cluster, down: () => void): Promise<() => Promise<void>> {
+  const { name, server, kubeconfigPath: kubeconfig, dataDir, runtime } = cluster
+  const [socket, startedAt] = [await commandSocket(name), Date.now()]
+  const commands = await serveCommands(socket, cluster, startedAt, down)
+  await register({ name, pid: process.pid, server, socket, kubeconfig, dataDir, runtime, ephemeral: true, startedAt })
+  return async () => {
+    await unregister(name)
+    await commands.close()
+  }
+}
+
+function showProgress({ phase, done, of, findings, description }: HuntProgress): void {
+  const { stderr } = process
+  const line = `${phase} ${done + 1}/${of}${findings > 0 ? `, ${findings} found` : ''}: ${description}`
+  const bar = '█'.repeat(Math.floor((barWidth * done) / of)).padEnd(barWidth, '░')
+  stderr.write(stderr.isTTY ? `\r\x1b[2K${`${bar} ${line}`.slice(0, (stderr.columns || 80) - 1)}` : `${line}\n`)
+}

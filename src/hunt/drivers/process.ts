@@ -1,0 +1,77 @@
+/** Runs a user's command in a process group of its own. */
+import { spawn } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
+import type { Readable } from 'node:stream'
+import { signalGroup } from './signals.js'
+
+export interface ProcessOptions {
+  readonly env: Readonly<Record<string, string>>
+  onOutput(lines: readonly string[]): void
+}
+
+export interface RunningProcess {
+  /** Undefined if the command could not be started. */
+  readonly pid: number | undefined
+  readonly exit: Promise<{ readonly ok: boolean; readonly message: string }>
+  kill(): void
+  /** Whether it is computing or waiting for a CPU. Always false without Linux's /proc. */
+  isRunnable(): boolean
+}
+
+const lineLengthMax = 2_000
+/** A descendant that left the group can hold the output pipes open. */
+const drainMs = 500
+
+export function startProcess([program = '', ...args]: readonly string[], { env, onOutput }: ProcessOptions): RunningProcess {
+  // With these, a client library would choose the cluster that Troupe itself runs in.
+  const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, KUBERNETES_MASTER: _master, ...inherited } = process.env
+  const child = spawn(program, args, { env: { ...inherited, ...env }, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
+  const { pid } = child
+  const reaper = pid === undefined ? undefined : startReaper(pid)
+  let hasExited = false
+  const kill = (): void => {
+    if (pid !== undefined && !hasExited) signalGroup(pid, 'SIGKILL')
+  }
+  for (const stream of [child.stdout, child.stderr]) readLines(stream, onOutput)
+  child.once('exit', () => {
+    kill()
+    hasExited = true
+    reaper?.kill('SIGKILL')
+    for (const stream of [child.stdout, child.stderr]) setTimeout(() => stream.destroy(), drainMs).unref()
+  })
+  return {
+    pid,
+    kill,
+    isRunnable: () => pid !== undefined && !hasExited && isRunnable(String(pid)),
+    exit: new Promise((resolve) => {
+      child.once('error', (error) => resolve({ ok: false, message: `could not be run (${error.message})` }))
+      child.once('close', (code, signal) => resolve({ ok: code === 0, message: signal ? `was ended by ${signal}` : `exited with code ${code}` }))
+    }),
+  }
+}
+
+/** Kills the group when its input closes, which happens however this process dies. */
+function startReaper(pid: number): { kill(signal: NodeJS.Signals): unknown } {
+  const args = ['-c', 'read _; kill -s KILL -- "-$0"', String(pid)]
+  return spawn('/bin/sh', args, { detached: true, stdio: ['pipe', 'ignore', 'ignore'] }).on('error', () => {})
+}
+
+function readLines(stream: Readable, onOutput: ProcessOptions['onOutput']): void {
+  let rest = ''
+  stream.setEncoding('utf8').on('data', (chunk: string) => {
+    const lines = (rest + chunk).split('\n').map((line) => line.slice(0, lineLengthMax))
+    rest = lines.pop() ?? ''
+    if (lines.length > 0) onOutput(lines)
+  })
+  stream.on('end', () => rest && onOutput([rest]))
+}
+
+function isRunnable(pid: string): boolean {
+  try {
+    const tasks = readdirSync(`/proc/${pid}/task`).map((task) => `/proc/${pid}/task/${task}`)
+    if (tasks.some((task) => /\) [RD] [^)]*$/.test(readFileSync(`${task}/stat`, 'latin1')))) return true
+    return tasks.some((task) => readFileSync(`${task}/children`, 'latin1').match(/\d+/g)?.some(isRunnable))
+  } catch {
+    return false
+  }
+}

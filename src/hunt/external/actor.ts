@@ -1,0 +1,41 @@
+/**
+ * Represents an external process in the cluster. It relays the process's API requests, so they carry this actor's identity, appear in
+ * traces and are subject to its faults. The main thread owns the process, because a killed thread could not clean it up.
+ */
+import type { ApiServerProtocol } from '../../apiserver/protocol.js'
+import type { Behaviour } from '../../kernel/behaviour.js'
+import type { ExternalProtocol } from './protocol.js'
+
+export interface ExternalPorts {
+  setSuspended(pid: number, suspended: boolean): void
+}
+
+export const externalActor: Behaviour<ExternalProtocol, { readonly command: readonly string[] }, ExternalPorts> = {
+  role: 'external',
+  init(context, { command }, ports) {
+    let pid: number | undefined
+    context.faults?.onChange(() => {
+      const isPaused = context.faults?.of('actor').some(({ type }) => type === 'pause')
+      if (pid !== undefined) ports.setSuspended(pid, isPaused === true)
+    })
+    return {
+      casts: {
+        started(process) {
+          pid = process.pid
+        },
+        output({ lines }) {
+          for (const line of lines) context.log.info(line)
+        },
+      },
+      streams: {
+        async open(request, stream) {
+          const upstream = context.actor<ApiServerProtocol>('apiserver').stream('open', request)
+          upstream.end()
+          void stream.closed.then(() => upstream.close())
+          for await (const frame of upstream) await stream.send(frame)
+        },
+      },
+      inspect: () => ({ command, pid }),
+    }
+  },
+}

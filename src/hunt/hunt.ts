@@ -1,0 +1,53 @@
+/** troupe/hunt: finds bugs in an unmodified operator by injecting one fault per run. See docs/guides/hunt.md. */
+import { assert } from '../base/assert.js'
+import type { Clock } from '../base/clock.js'
+import { CodedError } from '../base/errors.js'
+import { createCluster, internals } from '../cluster/cluster.js'
+import type { Cluster } from '../cluster/types.js'
+import { createSystemClock } from '../kernel/thread/platform.js'
+import { createFieldReader } from './fields.js'
+import { Observer } from './observer.js'
+import { Operator } from './operator.js'
+import { resolveSettings, type Settings } from './options.js'
+import { readPlan } from './points.js'
+import { Search } from './search.js'
+import type { Testbed } from './testbed.js'
+import type { HuntOptions, HuntResult } from './types.js'
+import { readWorkload, type Workload } from './workload.js'
+
+export { htmlReport } from './report-html.js'
+export { textReport } from './report-text.js'
+export type { Difference, Failure, Finding, HuntFault, HuntOptions, HuntPlan, HuntProgress, HuntResult, PointResult, TimelineEntry, WorkloadStep } from './types.js'
+
+/**
+ * Tests an operator on a temporary cluster. Findings are part of the result. If a run without faults does not work, it rejects with
+ * 'OperatorFailed', 'NotSettled', 'NoWrites' or 'WorkloadFailed'.
+ */
+export async function hunt(options: HuntOptions): Promise<HuntResult> {
+  const settings = resolveSettings(options)
+  const { manifests = [], signal } = settings
+  const workload = await readWorkload(settings.workload)
+  const plan = settings.plan === undefined ? undefined : await readPlan(settings.plan)
+  const clock = createSystemClock()
+  const began = clock.monotonic()
+  const cluster = await createCluster({ name: 'hunt', nodes: 1, runtime: 'sim', replicas: 1, ...settings.cluster, manifests, ...(signal && { signal }) })
+  try {
+    return await new Search(await prepare(cluster, settings, workload, clock)).run(plan, began)
+  } catch (error) {
+    throw signal?.aborted ? new CodedError('Aborted', 'The hunt was aborted', { cause: signal.reason }) : error
+  } finally {
+    await cluster.stop()
+  }
+}
+
+async function prepare(cluster: Cluster, settings: Settings, workload: Workload, clock: Clock): Promise<Testbed> {
+  const system = internals.get(cluster)
+  assert(system !== undefined, 'the cluster has started')
+  const read = createFieldReader(settings.ignore)
+  const observer = new Observer(system, clock, read)
+  const operator = new Operator(cluster, system, settings)
+  await settings.setup?.(cluster)
+  await operator.install()
+  system.signal.addEventListener('abort', () => operator.close(), { once: true })
+  return { settings, workload, cluster, system, checkpoint: await cluster.checkpoint(), clock, observer, operator, read }
+}

@@ -1,0 +1,117 @@
+/** Learns from fault-free runs what the cluster should hold at each stage of the workload, and compares other runs with that. */
+import type { KubeObject } from '../api/meta/object.js'
+import { describeObject } from '../chaos/invariants/world.js'
+import type { FieldReader, Fields } from './fields.js'
+import type { Difference } from './types.js'
+
+export interface State {
+  readonly objects: readonly KubeObject[]
+  /** Objects deleted so far, except those created after the fault. */
+  readonly deleted: readonly KubeObject[]
+}
+
+/** Objects with generated names are compared as a group. */
+interface Group {
+  readonly count: number
+  readonly fields: Fields
+}
+
+const absent: Group = { count: 0, fields: new Map() }
+const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('.') + 1)
+const keysOf = (maps: readonly ReadonlyMap<string, unknown>[]): string[] => [...new Set(maps.flatMap((map) => [...map.keys()]))]
+const withName = ({ kind, metadata }: KubeObject, name: string): string => describeObject({ kind, metadata: { ...metadata, name } })
+const deletions = ({ deleted }: State, id: string): number => deleted.filter((object) => describeObject(object) === id).length
+
+export class Oracle {
+  /** 'Kind namespace/name' or 'Kind namespace/name: path'. */
+  readonly varying = new Set<string>()
+  readonly #read: FieldReader
+  readonly #runs: readonly (readonly State[])[]
+  readonly #stableNames = new Set<string>()
+  /** 'Kind namespace/*', where the runs used different names. */
+  readonly #randomNames = new Set<string>()
+  /** By stage, then by run. */
+  readonly #samples: Map<string, Group>[][]
+
+  /** Each run has one state per stage. */
+  constructor(runs: readonly (readonly State[])[], read: FieldReader) {
+    this.#read = read
+    this.#runs = runs
+    const seen = runs.map((states) => new Map(states.flatMap(({ objects }) => objects.map((object) => [describeObject(object), object]))))
+    for (const [id, object] of seen.flatMap((run) => [...run]))
+      if (seen.every((run) => run.has(id))) this.#stableNames.add(id)
+      else if (!object.metadata.generateName) this.#randomNames.add(withName(object, '*'))
+    this.#samples = (runs[0] ?? []).map((_, stage) => runs.map((states) => this.#group(states[stage]?.objects ?? [])))
+    for (const samples of this.#samples) for (const id of keysOf(samples)) this.#learn(id, samples.map((sample) => sample.get(id) ?? absent))
+  }
+
+  compare(stage: number, state: State): Difference[] {
+    const samples = this.#samples[stage] ?? []
+    const actual = this.#group(state.objects)
+    return keysOf([...samples, actual]).sort().flatMap((id): Difference[] => {
+      const found = actual.get(id) ?? absent
+      const expected = samples.map((sample) => sample.get(id) ?? absent)
+      const alike = expected.filter(({ count }) => count === found.count)
+      if (alike.length === 0) return this.varying.has(id) && found.count > 0 ? [] : [countDifference(id, expected[0] ?? absent, found)]
+      const fields = this.varying.has(id) ? [] : this.#changedFields(id, alike.map((group) => group.fields), found.fields)
+      if (fields.length > 0) return [{ object: id, type: 'changed', fields }]
+      const deleted = found.count > 0 ? deletions(state, id) : 0
+      const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
+      return isRecreated ? [{ object: id, type: 'recreated', fields }] : []
+    })
+  }
+
+  #learn(id: string, groups: readonly Group[]): void {
+    if (new Set(groups.map(({ count }) => count)).size > 1) return void this.varying.add(id)
+    const samples = groups.map(({ fields }) => fields)
+    if (new Set(samples).size === 1) return
+    for (const path of keysOf(samples)) {
+      const values = samples.map((fields) => fields.get(path))
+      // A key that only one run has is probably generated, so other runs will have new ones.
+      if (values.filter(Boolean).length === 1) this.varying.add(`${id}: ${parentOf(path)}*`)
+      if (new Set(values).size > 1) this.varying.add(`${id}: ${path}`)
+    }
+  }
+
+  /** A field whose value varies must still be present. */
+  #changedFields(id: string, samples: readonly Fields[], found: Fields): Difference['fields'] {
+    if (samples.includes(found)) return []
+    return keysOf([...samples, found]).flatMap((path) => {
+      const [values, actual] = [samples.map((fields) => fields.get(path)), found.get(path)]
+      const expected = values.find(Boolean)
+      if (values.includes(actual) || (actual && this.varying.has(`${id}: ${expected ? path : `${parentOf(path)}*`}`))) return []
+      return [{ path, ...(expected ? { expected } : {}), ...(actual ? { actual } : {}) }]
+    })
+  }
+
+  #group(objects: readonly KubeObject[]): Map<string, Group> {
+    const members = new Map<string, Fields[]>()
+    for (const object of objects) {
+      const fields = this.#read(object)
+      if (!fields) continue
+      const id = this.#identify(object)
+      members.set(id, [...(members.get(id) ?? []), fields])
+    }
+    return new Map([...members].map(([id, all]) => [id, { count: all.length, fields: merge(all) }]))
+  }
+
+  /** A generateName can itself contain a hash or a generated name, so it is not part of the identity. */
+  #identify(object: KubeObject): string {
+    const id = describeObject(object)
+    if (this.#stableNames.has(id)) return id
+    const anonymous = withName(object, '*')
+    return object.metadata.generateName || this.#randomNames.has(anonymous) ? anonymous : id
+  }
+}
+
+function merge(all: readonly Fields[]): Fields {
+  if (all.length === 1 && all[0]) return all[0]
+  return new Map(keysOf(all).map((path) => [path, `[${all.flatMap((fields) => fields.get(path) ?? []).sort().join(', ')}]`]))
+}
+
+function countDifference(object: string, expected: Group, found: Group): Difference {
+  if (found.count === 0) return { object, type: 'missing', fields: [...expected.fields].map(([path, value]) => ({ path, expected: value })) }
+  if (expected.count === 0) return { object, type: 'extra', fields: [...found.fields].map(([path, actual]) => ({ path, actual })) }
+  const fields = [{ path: 'number of objects', expected: String(expected.count), actual: String(found.count) }]
+  return { object, type: found.count < expected.count ? 'missing' : 'extra', fields }
+}

@@ -1,0 +1,57 @@
+/** A hunt's result for a terminal or an assertion message. */
+import { formatDuration } from '../chaos/duration.js'
+import type { Difference, Finding, HuntResult } from './types.js'
+
+const linesMax = 8
+const valueLengthMax = 200
+const effects: Readonly<Record<Difference['type'], string>> = {
+  missing: 'is missing',
+  extra: 'should not exist',
+  changed: 'differs',
+  recreated: 'was deleted and created again',
+}
+
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+const shortened = (value: string): string => (value.length > valueLengthMax ? `${value.slice(0, valueLengthMax)}...` : value)
+const limited = (lines: readonly string[]): string[] => [...lines.slice(0, linesMax), ...(lines.length > linesMax ? [`(${lines.length - linesMax} more)`] : [])]
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
+
+export function headline({ object, type }: Difference): string {
+  if (object.endsWith('*') && type !== 'changed') return `${object}: too ${type === 'extra' ? 'many' : 'few'} objects`
+  return `${object} ${effects[type]}`
+}
+
+/** `-` is the run without faults, and `+` the run with the fault. */
+export function diffLines({ fields }: Difference): string[] {
+  return fields.flatMap(({ path, expected, actual }) => [
+    ...(expected ? [`- ${path}: ${shortened(expected)}`] : []),
+    ...(actual ? [`+ ${path}: ${shortened(actual)}`] : []),
+  ])
+}
+
+export function summary({ findings, points, durationMs }: HuntResult): string {
+  const outcomes = points.map(({ outcome }) => outcome)
+  const counts = [...new Set(outcomes)].map((outcome) => `${outcomes.filter((one) => one === outcome).length} ${outcome.replace('-', ' ')}`)
+  return `${counted(findings.length, 'finding')} in ${counted(points.length, 'point')} (${[...counts, formatDuration(durationMs)].join(', ')})`
+}
+
+function findingLines({ description, differences, failures, timeline }: Finding, i: number): string[] {
+  const nearFault = timeline.slice(Math.max(0, timeline.findIndex(({ source }) => source === 'fault') - 2))
+  const details = [
+    ...limited(failures.map(({ check, message }) => `${check}: ${message}`)),
+    ...differences.flatMap((difference) => [headline(difference), ...indented(limited(diffLines(difference)))]),
+    'Timeline around the fault:',
+    ...indented(limited(nearFault.map(({ atMs, source, message }) => `${String(atMs).padStart(6)} ms  ${source.padEnd(8)}  ${message}`))),
+  ]
+  return [`Finding ${i + 1}: ${description}`, ...indented(details), '']
+}
+
+export function textReport(result: HuntResult): string {
+  const doubtful = result.points.filter(({ symptoms }) => symptoms)
+  return [
+    ...result.findings.flatMap(findingLines),
+    ...limited(doubtful.map(({ outcome, description, symptoms }) => `${outcome}: ${description}: ${shortened(symptoms?.join('; ') ?? '')}`)),
+    ...result.notes,
+    `${result.verdict}: ${summary(result)}`,
+  ].join('\n')
+}

@@ -1,0 +1,75 @@
+/** What all runs of a hunt share, and how they wait for the cluster to become idle. */
+import { type Clock, sleep } from '../base/clock.js'
+import { CodedError } from '../base/errors.js'
+import { formatDuration } from '../chaos/duration.js'
+import { describeObject } from '../chaos/invariants/world.js'
+import type { Started } from '../cluster/lifecycle.js'
+import type { Checkpoint } from '../cluster/testing/types.js'
+import type { Cluster } from '../cluster/types.js'
+import type { FieldReader } from './fields.js'
+import type { Observer } from './observer.js'
+import type { Operator } from './operator.js'
+import type { Settings } from './options.js'
+import type { Workload } from './workload.js'
+
+export interface Testbed {
+  readonly settings: Settings
+  readonly workload: Workload
+  readonly cluster: Cluster
+  readonly system: Started
+  readonly checkpoint: Checkpoint
+  readonly clock: Clock
+  readonly observer: Observer
+  readonly operator: Operator
+  readonly read: FieldReader
+}
+
+const tickMs = 20
+const pingEveryMs = 200
+
+/**
+ * Waits until no compared field has changed for `neededMs()`, which is evaluated again after each change. Time counts only while the
+ * operator is idle, so a slow machine makes the wait longer instead of cutting work short. Returns the longest pause between changes.
+ */
+export async function untilIdle(testbed: Testbed, neededMs: () => number, signal: AbortSignal): Promise<number> {
+  const { observer, operator, clock, settings } = testbed
+  const began = clock.monotonic()
+  await observer.catchUp()
+  let [seen, idleMs, longestMs] = [observer.lastChange, 0, 0]
+  let goalMs: number | undefined
+  for (;;) {
+    await sleep(clock, tickMs, signal)
+    if (idleMs % pingEveryMs === pingEveryMs / 2) await pingActors(testbed)
+    if (seen !== observer.lastChange || operator.isStarting()) {
+      longestMs = Math.max(longestMs, idleMs)
+      seen = observer.lastChange
+      idleMs = 0
+      goalMs = undefined
+    } else if (!operator.isBusy()) {
+      idleMs += tickMs
+      goalMs ??= neededMs()
+      if (idleMs >= goalMs) return longestMs
+      continue
+    }
+    if (clock.monotonic() - began > settings.timeoutMs + 2 * idleMs) throw notSettled(testbed, began)
+  }
+}
+
+/** A thread that is starting or waiting for a CPU delays this. */
+async function pingActors({ system: { supervisor }, observer }: Testbed): Promise<void> {
+  const incarnations = supervisor.names().flatMap((name) => supervisor.incarnation(name) ?? [])
+  await Promise.allSettled(incarnations.map((incarnation) => incarnation.ready.then(() => incarnation.health())))
+  await observer.catchUp()
+}
+
+function notSettled({ operator, observer: { lastChange, events }, settings, read }: Testbed, began: number): CodedError {
+  const limit = formatDuration(settings.timeoutMs)
+  if (!operator.isConnected)
+    return new CodedError('OperatorFailed', `The operator sent no API request within ${limit}. It must read $KUBECONFIG, or be given {kubeconfig} as an argument.`)
+  if (!lastChange || lastChange.timeMs < began + settings.timeoutMs / 2)
+    return new CodedError('NotSettled', `The operator did not settle within ${limit}: it keeps computing or sending requests`)
+  const before = events.slice(0, events.indexOf(lastChange)).findLast(({ key }) => key === lastChange.key)
+  const [path] = [...(read(lastChange.object) ?? [])].find(([path, value]) => before && read(before.object)?.get(path) !== value) ?? []
+  const rule = `${lastChange.object.kind}${path ? `:${path}` : ''}`
+  return new CodedError('NotSettled', `The operator did not settle within ${limit}: ${describeObject(lastChange.object)} keeps changing. If that is intended, ignore "${rule}".`)
+}

@@ -1,0 +1,50 @@
+/** Runs a workload command against an endpoint of its own, so that each of its writes counts as one change. */
+import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protocol.js'
+import { CodedError } from '../base/errors.js'
+import { formatDuration } from '../chaos/duration.js'
+import { openGateway } from './drivers/gateway.js'
+import { startProcess } from './drivers/process.js'
+import { classify } from './requests.js'
+import type { Testbed } from './testbed.js'
+
+const outputLinesMax = 20
+
+export async function runWorkloadCommand(
+  { system, clock, settings }: Testbed,
+  command: readonly string[],
+  beforeChange: (description: string, names: readonly string[]) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  const failed = new AbortController()
+  let queue = Promise.resolve()
+  async function* serve(raw: ApiRequest, closed: AbortSignal): AsyncGenerator<ApiFrame> {
+    const { isWrite, label, object, name } = classify(raw)
+    if (isWrite) {
+      queue = queue.then(() => beforeChange(`${label} ${object}`.trim(), [name])).catch((error) => failed.abort(error))
+      await queue
+    }
+    const { chunks, ...head } = await system.transport.open(raw, { signal: closed })
+    yield { head }
+    for await (const bytes of chunks) yield { bytes }
+  }
+  const gateway = await openGateway(system, { name: 'workload', namespace: 'default', user: userOfActor('cluster', ''), serve })
+  let output: string[] = []
+  const failure = (problem: string) => new CodedError('WorkloadFailed', [`The workload command ${problem}`, ...output].join('\n  '))
+  const child = startProcess(command, {
+    // kubectl would otherwise leave a discovery cache in the home directory for each run's port.
+    env: { KUBECONFIG: gateway.kubeconfigPath, KUBECACHEDIR: `${system.surroundings.directory}/kubectl-cache` },
+    onOutput(lines) {
+      output = [...output, ...lines].slice(-outputLinesMax)
+    },
+  })
+  const timer = clock.after(settings.timeoutMs, () => failed.abort(failure(`did not finish within ${formatDuration(settings.timeoutMs)}`)))
+  const stopped = AbortSignal.any([signal, failed.signal])
+  stopped.addEventListener('abort', child.kill)
+  if (stopped.aborted) child.kill()
+  const exit = await child.exit
+  timer.cancel()
+  gateway.close()
+  await queue
+  stopped.throwIfAborted()
+  if (!exit.ok) throw failure(exit.message)
+}

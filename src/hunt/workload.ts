@@ -1,0 +1,87 @@
+/** Reads and validates a workload. All its files are read once, before the cluster starts. */
+import { CodedError } from '../base/errors.js'
+import { parseDuration } from '../chaos/duration.js'
+import { isSame } from '../chaos/invariants/kubernetes/same.js'
+import { readManifests } from '../cluster/drivers/manifests.js'
+import type { Unstructured } from '../cluster/testing/kinds.js'
+import type { ManifestSource, NamespaceOptions } from '../cluster/testing/options.js'
+import type { Cluster } from '../cluster/types.js'
+import { besideFile, readDocument } from './drivers/files.js'
+import { isCommand, isRecord } from './options.js'
+import type { HuntOptions } from './types.js'
+
+export interface Step {
+  readonly description: string
+  /** Names of the objects that it changes. Absent for a wait. */
+  readonly names?: readonly string[]
+  readonly options?: NamespaceOptions
+  run(cluster: Cluster, options: NamespaceOptions): Promise<unknown>
+}
+
+export type Workload = { readonly steps: readonly Step[] } | { readonly command: readonly string[] }
+
+const forms = ['apply', 'delete', 'merge,patch', 'for,wait', 'equals,field,wait']
+const stepsMax = 1_000
+const invalid = (origin: string, problem: string): CodedError => new CodedError('InvalidWorkload', `Cannot read ${origin}: ${problem}`)
+const isRef = (value: unknown): value is string => typeof value === 'string' && /^\w[\w.-]*\/[^/\s]+$/.test(value)
+
+export async function readWorkload(given: HuntOptions['workload']): Promise<Workload> {
+  const file = typeof given === 'string' ? given : undefined
+  const origin = file === undefined ? 'the workload' : `"${file}"`
+  const document = file === undefined ? given : await readDocument(file)
+  const { command, steps: list = document } = isRecord(document) && Object.keys(document).length === 1 ? document : ({} as Record<string, unknown>)
+  if (isCommand(command)) return { command }
+  if (!Array.isArray(list) || list.length === 0 || list.length > stepsMax)
+    throw invalid(origin, `expected a list of 1 to ${stepsMax} steps, such as "- apply: widget.yaml", or "command: [PROGRAM, ARG]"`)
+  const steps: Step[] = []
+  for (const [i, step] of list.entries()) steps.push(await readStep(step, `step ${i + 1} of ${origin}`, file))
+  return { steps }
+}
+
+async function readStep(given: unknown, origin: string, file: string | undefined): Promise<Step> {
+  if (!isRecord(given)) throw invalid(origin, 'expected an object with apply, patch, delete or wait')
+  const { namespace, timeout, ...fields } = given
+  const keys = Object.keys(fields).sort()
+  if (!forms.includes(keys.join()))
+    throw invalid(origin, `found {${keys.join(', ')}}; expected {apply}, {delete}, {patch, merge}, {wait, for} or {wait, field, equals}`)
+  const timeoutMs = parseDuration(timeout) ?? 0
+  if (timeout !== undefined && timeoutMs <= 0) throw invalid(origin, 'timeout must be a duration such as 30s')
+  if (namespace !== undefined && typeof namespace !== 'string') throw invalid(origin, 'namespace must be a string')
+  const options = { ...(namespace ? { namespace } : {}), ...(timeoutMs ? { timeoutMs } : {}) }
+  if ('wait' in fields) return { ...waitStep(fields, origin), options }
+  if ('patch' in fields) return { ...patchStep(fields, origin), options }
+  const verb = 'apply' in fields ? 'apply' : 'delete'
+  const source = fields[verb]
+  if (verb === 'delete' && isRef(source) && !/\.(ya?ml|json)$/.test(source)) return { ...deleteStep(source), options }
+  const located = [source].flat().map((part) => (file && typeof part === 'string' && !/\n|: /.test(part) ? besideFile(file, part) : part))
+  const objects = await readManifests(located as ManifestSource)
+  if (objects.length === 0) throw invalid(origin, `there is no object to ${verb}`)
+  return {
+    description: `${verb} ${objects.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name ?? metadata.generateName}`).join(', ')}`,
+    names: objects.map(({ metadata }) => metadata.name ?? ''),
+    options,
+    run: (cluster, call) => cluster[verb](objects, call),
+  }
+}
+
+function deleteStep(ref: string): Step {
+  return {
+    description: `delete ${ref}`,
+    names: ref.split('/').slice(1),
+    run: async (cluster, options) => cluster.delete(await cluster.client.get(ref, options), options),
+  }
+}
+
+function patchStep({ patch: ref, merge }: Record<string, unknown>, origin: string): Step {
+  if (!isRef(ref) || !isRecord(merge)) throw invalid(origin, 'patch must be TYPE/NAME, and merge an object')
+  return { description: `patch ${ref}`, names: ref.split('/').slice(1), run: (cluster, options) => cluster.client.patch(ref, merge, options) }
+}
+
+function waitStep({ wait: ref, for: condition, field, equals }: Record<string, unknown>, origin: string): Step {
+  if (!isRef(ref)) throw invalid(origin, 'wait must be TYPE/NAME')
+  if (typeof condition === 'string')
+    return { description: `wait for ${ref} (${condition})`, run: (cluster, options) => cluster.waitFor(ref, condition, options) }
+  if (typeof field !== 'string') throw invalid(origin, 'for and field must be strings')
+  const holds = (object: Unstructured): boolean => isSame(field.split('.').reduce((value, key) => value?.[key], object), equals)
+  return { description: `wait for ${ref} (${field} = ${JSON.stringify(equals)})`, run: (cluster, options) => cluster.waitFor(ref, holds, options) }
+}

@@ -1,0 +1,32 @@
+/** The Widget operator in two languages, its planted bugs and its workload. */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buildSync } from 'esbuild'
+
+export const operators = join(import.meta.dirname, '../../../test/hunt/operators')
+export const python = ['python3', '-S', join(operators, 'widget.py')]
+export const needsPython = { skip: spawnSync('python3', ['-V']).status !== 0 && 'Python is missing: apt-get install python3', timeout: 600_000 }
+
+/** Bundled, because @kubernetes/client-node has hundreds of modules to load and a hunt starts the operator for every point. */
+export function nodeOperator(): string[] {
+  const dir = mkdtempSync(join(tmpdir(), 'troupe-widget-'))
+  process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
+  const outfile = join(dir, 'widget.cjs')
+  buildSync({ entryPoints: [join(operators, 'widget.mjs')], outfile, bundle: true, platform: 'node', logLevel: 'error' })
+  return [process.execPath, outfile]
+}
+
+export const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'demo' } }
+export const workload = [{ apply: widget }, { wait: 'widget/demo', for: 'Ready' }, { delete: 'widget/demo' }, { apply: widget }]
+export const base = { manifests: join(operators, 'crd.yaml'), workload, settleMs: 160, recoveryMs: 300 }
+
+/** `steps` is how much of the workload the bug needs. */
+export const plantedBugs = [
+  { bug: 'half-created', fault: 'crash-after', steps: 1, object: 'ConfigMap default/demo', type: 'missing' },
+  { bug: 'blind-retry', fault: 'lost-response', steps: 1, object: 'Secret default/*', type: 'extra' },
+  { bug: 'dropped-conflict', fault: 'conflict', steps: 2, object: 'Widget default/demo', type: 'changed' },
+  { bug: 'trusted-cache', fault: 'stale-view', steps: 4, object: 'ConfigMap default/demo', type: 'recreated' },
+  { bug: 'edge-triggered', fault: 'missed-event', steps: 3, object: 'ConfigMap default/demo', type: 'extra' },
+]
