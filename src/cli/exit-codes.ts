@@ -36,6 +36,7 @@ const byErrorCode: Readonly<Record<string, number>> = {
   DataDirInUse: exitCodes.unavailable,
   DataDirUnusable: exitCodes.unavailable,
   FileUnusable: exitCodes.badFile,
+  InvalidWorkload: exitCodes.badFile,
   InvalidScenario: exitCodes.badFile,
   DataCorrupt: exitCodes.badFile,
   DataForeign: exitCodes.badFile,

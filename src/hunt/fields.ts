@@ -10,9 +10,15 @@ export type Fields = ReadonlyMap<string, string>
 /** Returns undefined for an object that is not compared. */
 export type FieldReader = (object: KubeObject) => Fields | undefined
 
-const ignoredKinds = new Set(['Event', 'events.k8s.io/Event', 'coordination.k8s.io/Lease', 'apps/ControllerRevision', 'networking.k8s.io/IPAddress'])
+const ignoredKinds = new Set([
+  'Event',
+  'events.k8s.io/Event',
+  'coordination.k8s.io/Lease',
+  'apps/ControllerRevision',
+  'networking.k8s.io/IPAddress',
+])
 const bookkeeping =
-  /^(apiVersion|kind|metadata\.(name|namespace|generateName|uid|creationTimestamp|managedFields|annotations\.control-plane\.alpha\.kubernetes\.io\/leader))$|(resourceVersion|\.generation)$/i
+  /^(apiVersion|kind|metadata\.(name|namespace|generateName|uid|creationTimestamp|managedFields))$|(resourceVersion|\.generation)$/i
 const uids = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 const times = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)?/g
 
@@ -31,10 +37,18 @@ export function createFieldReader(ignore: readonly string[]): FieldReader {
   }
 }
 
+/** Older versions of client-go keep the lock in an annotation of a ConfigMap or Endpoints. */
+export function isLeaderLock(object: KubeObject): boolean {
+  const { annotations = {}, namespace } = object.metadata
+  if (groupKindOf(object) === 'coordination.k8s.io/Lease') return namespace !== 'kube-node-lease'
+  return 'control-plane.alpha.kubernetes.io/leader' in annotations
+}
+
 /** Heartbeats, rollout history, and what Kubernetes computes from other compared objects. */
 function isDerived(object: KubeObject): boolean {
   const { labels, ownerReferences } = object.metadata
   return (
+    isLeaderLock(object) ||
     ignoredKinds.has(groupKindOf(object)) ||
     (object.kind === 'ReplicaSet' && ownerReferences?.[0]?.kind === 'Deployment') ||
     labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller' ||

@@ -17,7 +17,19 @@ import { readWorkload, type Workload } from './workload.js'
 
 export { htmlReport } from './report-html.js'
 export { textReport } from './report-text.js'
-export type { Difference, Failure, Finding, HuntFault, HuntOptions, HuntPlan, HuntProgress, HuntResult, PointResult, TimelineEntry, WorkloadStep } from './types.js'
+export type {
+  Difference,
+  Failure,
+  Finding,
+  HuntFault,
+  HuntOptions,
+  HuntPlan,
+  HuntProgress,
+  HuntResult,
+  PointResult,
+  TimelineEntry,
+  WorkloadStep,
+} from './types.js'
 
 /**
  * Tests an operator on a temporary cluster. Findings are part of the result. If a run without faults does not work, it rejects with
@@ -30,7 +42,15 @@ export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const plan = settings.plan === undefined ? undefined : await readPlan(settings.plan)
   const clock = createSystemClock()
   const began = clock.monotonic()
-  const cluster = await createCluster({ name: 'hunt', nodes: 1, runtime: 'sim', replicas: 1, ...settings.cluster, manifests, ...(signal && { signal }) })
+  const cluster = await createCluster({
+    name: 'hunt',
+    nodes: 1,
+    runtime: 'sim',
+    replicas: 1,
+    ...settings.cluster,
+    manifests,
+    ...(signal && { signal }),
+  })
   try {
     return await new Search(await prepare(cluster, settings, workload, clock)).run(plan, began)
   } catch (error) {
@@ -45,7 +65,7 @@ async function prepare(cluster: Cluster, settings: Settings, workload: Workload,
   assert(system !== undefined, 'the cluster has started')
   const read = createFieldReader(settings.ignore)
   const observer = new Observer(system, clock, read)
-  const operator = new Operator(cluster, system, settings)
+  const operator = new Operator(cluster, system, settings, observer)
   await settings.setup?.(cluster)
   await operator.install()
   system.signal.addEventListener('abort', () => operator.close(), { once: true })

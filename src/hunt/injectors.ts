@@ -136,9 +136,9 @@ function chaosPlan(plan: Plan, run: RunControl): Injector {
     async afterWorkload() {
       const result = await running
       running = undefined
-      if (!result || result.verdict === 'inconclusive') return
+      if (!result || result.verdict.outcome === 'inconclusive') return
       run.acted(`Chaos plan "${plan.name}" ended`)
-      if (result.verdict !== 'passed') throw new CodedError('PlanFailed', result.reasons.join('; '))
+      if (result.verdict.outcome !== 'passed') throw new CodedError('PlanFailed', result.verdict.reasons.join('; '))
     },
   }
 }

@@ -82,12 +82,17 @@ export class Observer {
   }
 }
 
-const storedAs: Readonly<Record<string, string>> = { nodes: 'minions', ingresses: 'ingress', replicationcontrollers: 'controllers', services: 'services/specs' }
+const storedAs: Readonly<Record<string, string>> = {
+  nodes: 'minions',
+  ingresses: 'ingress',
+  replicationcontrollers: 'controllers',
+  services: 'services/specs',
+}
 
 /** Whether the event is about an object that the request addresses. */
 export function concerns({ group, resource, namespace, name }: ClientRequest, { key, object: { metadata } }: StoredEvent): boolean {
   return (
-    key.includes(`/${group.includes(".") && key.includes(`/${group}/`) ? resource : (storedAs[resource] ?? resource)}/`) &&
+    key.includes(`/${group.includes('.') && key.includes(`/${group}/`) ? resource : (storedAs[resource] ?? resource)}/`) &&
     (!name || name === metadata.name) &&
     (!metadata.namespace || namespace === metadata.namespace)
   )

@@ -6,6 +6,8 @@ import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { type Gateway, openGateway } from './drivers/gateway.js'
 import { type RunningProcess, startProcess } from './drivers/process.js'
 import type { ExternalProtocol } from './external/protocol.js'
+import { isLeaderLock } from './fields.js'
+import type { Observer } from './observer.js'
 import type { Settings } from './options.js'
 import { type ClientRequest, classify } from './requests.js'
 
@@ -37,8 +39,8 @@ export class Operator {
   readonly #cluster: Cluster
   readonly #system: Started
   readonly #settings: Settings
+  readonly #observer: Observer
   readonly #open = new Set<ClientRequest>()
-  readonly #leaseNamespaces = new Set<string>()
   #awaited = new Set<string>()
   #awaitedSince = 0
   #headers: Record<string, string> = {}
@@ -47,7 +49,8 @@ export class Operator {
   #process: RunningProcess | undefined
   #lives: Promise<void> = Promise.resolve()
 
-  constructor(cluster: Cluster, system: Started, settings: Settings) {
+  constructor(cluster: Cluster, system: Started, settings: Settings, observer: Observer) {
+    this.#observer = observer
     this.#cluster = cluster
     this.#system = system
     this.#settings = settings
@@ -60,12 +63,16 @@ export class Operator {
     const [account, namespace = 'default'] = this.#settings.serviceAccount?.split('/').reverse() ?? []
     if (account) {
       await this.#cluster.client.get(`serviceaccount/${account}`, { namespace })
-      user = { name: `system:serviceaccount:${namespace}:${account}`, groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`] }
+      user = {
+        name: `system:serviceaccount:${namespace}:${account}`,
+        groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
+      }
       this.#headers = { 'impersonate-user': user.name }
     }
     this.#gateway = await openGateway(this.#system, { name: operatorName, namespace, user, serve: this.#serve.bind(this) })
     this.#system.context.monitor(operatorName, ({ type }) => {
-      if (type === 'up') this.#lives = this.#lives.then(() => this.#live()).catch((error) => this.#listener?.onExit(`could not be run (${error})`))
+      if (type === 'up')
+        this.#lives = this.#lives.then(() => this.#live()).catch((error) => this.#listener?.onExit(`could not be run (${error})`))
     })
   }
 
@@ -73,7 +80,6 @@ export class Operator {
     const { supervisor } = this.#system
     this.#listener = listener
     this.output = []
-    this.#leaseNamespaces.clear()
     if (supervisor.names().includes(operatorName)) await supervisor.restart('external')
     else await supervisor.startChild('troupe', supervisorSpec(this.#settings.command))
   }
@@ -130,13 +136,16 @@ export class Operator {
     if (!incarnation?.isReady || !this.#listener) return
     const actor = this.#system.context.actor<ExternalProtocol>(operatorName)
     const path = this.#gateway?.kubeconfigPath ?? ''
-    const child = startProcess(this.#settings.command.map((word) => word.replaceAll('{kubeconfig}', () => path)), {
-      env: { ...this.#settings.env, KUBECONFIG: path },
-      onOutput: (lines) => {
-        this.output = [...this.output, ...lines].slice(-outputLinesMax)
-        if (incarnation.isReady) actor.cast('output', { lines })
+    const child = startProcess(
+      this.#settings.command.map((word) => word.replaceAll('{kubeconfig}', () => path)),
+      {
+        env: { ...this.#settings.env, KUBECONFIG: path },
+        onOutput: (lines) => {
+          this.output = [...this.output, ...lines].slice(-outputLinesMax)
+          if (incarnation.isReady) actor.cast('output', { lines })
+        },
       },
-    })
+    )
     this.#process = child
     if (child.pid !== undefined) actor.cast('started', { pid: child.pid })
     this.#listener.onStart()
@@ -151,10 +160,11 @@ export class Operator {
 
   /** Saves a restarted operator the wait for its predecessor's leader lease to expire. */
   async #releaseLeases(): Promise<void> {
-    const { client } = this.#cluster
-    for (const namespace of this.#leaseNamespaces)
-      for (const lease of await client.list('leases', { namespace }))
-        if (!lease.metadata.name.startsWith('apiserver-')) await client.patch(lease, { spec: { holderIdentity: '' } })
+    const locks = this.#observer.events.filter(({ type, object }) => type === 'ADDED' && isLeaderLock(object))
+    await this.#cluster.delete(
+      locks.map(({ object }) => object),
+      { wait: false },
+    )
   }
 
   async *#serve(raw: ApiRequest, signal: AbortSignal): AsyncGenerator<ApiFrame> {
@@ -164,7 +174,6 @@ export class Operator {
     this.isConnected = true
     this.hasAllowedStaleReads ||= request.allowsStale
     this.hasWatched ||= request.verb === 'watch'
-    if (request.label === 'create leases.coordination.k8s.io') this.#leaseNamespaces.add(request.namespace)
     this.#open.add(request)
     try {
       const frames = this.#relay(raw, request, signal)

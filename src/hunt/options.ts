@@ -5,7 +5,8 @@ import { type HuntOptions, huntFaults } from './types.js'
 const defaults = { faults: huntFaults, ignore: [], settleMs: 500, recoveryMs: 5_000, timeoutMs: 60_000, budgetMs: Number.POSITIVE_INFINITY }
 export type Settings = HuntOptions & Required<Pick<HuntOptions, keyof typeof defaults>>
 
-export const isRecord = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null && !Array.isArray(value)
+export const isRecord = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 const isText = (value: unknown): value is string => typeof value === 'string' && !value.includes('\0')
 const isTextList = (value: unknown): value is string[] => Array.isArray(value) && value.every(isText)
 export const isCommand = (value: unknown): value is string[] => isTextList(value) && Boolean(value[0])
@@ -22,7 +23,10 @@ const rules: Readonly<Record<keyof HuntOptions, Rule>> = {
   workload: source,
   plan: source,
   serviceAccount: ['NAME or NAMESPACE/NAME', (value) => isText(value) && /^([\w-]+\/)?[\w.-]+$/.test(value)],
-  faults: [`a list of ${huntFaults.join(', ')}`, (value) => isCommand(value) && value.every((one) => huntFaults.some((fault) => fault === one))],
+  faults: [
+    `a list of ${huntFaults.join(', ')}`,
+    (value) => isCommand(value) && value.every((one) => huntFaults.some((fault) => fault === one)),
+  ],
   ignore: ['a list of Kind or Kind:field.path', (value) => isTextList(value) && value.every((one) => /^[A-Z*][\w*]*(:.+)?$/.test(one))],
   budgetMs: duration,
   settleMs: duration,

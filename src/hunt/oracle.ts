@@ -42,23 +42,36 @@ export class Oracle {
       if (seen.every((run) => run.has(id))) this.#stableNames.add(id)
       else if (!object.metadata.generateName) this.#randomNames.add(withName(object, '*'))
     this.#samples = (runs[0] ?? []).map((_, stage) => runs.map((states) => this.#group(states[stage]?.objects ?? [])))
-    for (const samples of this.#samples) for (const id of keysOf(samples)) this.#learn(id, samples.map((sample) => sample.get(id) ?? absent))
+    for (const samples of this.#samples)
+      for (const id of keysOf(samples))
+        this.#learn(
+          id,
+          samples.map((sample) => sample.get(id) ?? absent),
+        )
   }
 
   compare(stage: number, state: State): Difference[] {
     const samples = this.#samples[stage] ?? []
     const actual = this.#group(state.objects)
-    return keysOf([...samples, actual]).sort().flatMap((id): Difference[] => {
-      const found = actual.get(id) ?? absent
-      const expected = samples.map((sample) => sample.get(id) ?? absent)
-      const alike = expected.filter(({ count }) => count === found.count)
-      if (alike.length === 0) return this.varying.has(id) && found.count > 0 ? [] : [countDifference(id, expected[0] ?? absent, found)]
-      const fields = this.varying.has(id) ? [] : this.#changedFields(id, alike.map((group) => group.fields), found.fields)
-      if (fields.length > 0) return [{ object: id, type: 'changed', fields }]
-      const deleted = found.count > 0 ? deletions(state, id) : 0
-      const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
-      return isRecreated ? [{ object: id, type: 'recreated', fields }] : []
-    })
+    return keysOf([...samples, actual])
+      .sort()
+      .flatMap((id): Difference[] => {
+        const found = actual.get(id) ?? absent
+        const expected = samples.map((sample) => sample.get(id) ?? absent)
+        const alike = expected.filter(({ count }) => count === found.count)
+        if (alike.length === 0) return this.varying.has(id) && found.count > 0 ? [] : [countDifference(id, expected[0] ?? absent, found)]
+        const fields = this.varying.has(id)
+          ? []
+          : this.#changedFields(
+              id,
+              alike.map((group) => group.fields),
+              found.fields,
+            )
+        if (fields.length > 0) return [{ object: id, type: 'changed', fields }]
+        const deleted = found.count > 0 ? deletions(state, id) : 0
+        const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
+        return isRecreated ? [{ object: id, type: 'recreated', fields }] : []
+      })
   }
 
   #learn(id: string, groups: readonly Group[]): void {
@@ -106,11 +119,20 @@ export class Oracle {
 
 function merge(all: readonly Fields[]): Fields {
   if (all.length === 1 && all[0]) return all[0]
-  return new Map(keysOf(all).map((path) => [path, `[${all.flatMap((fields) => fields.get(path) ?? []).sort().join(', ')}]`]))
+  return new Map(
+    keysOf(all).map((path) => [
+      path,
+      `[${all
+        .flatMap((fields) => fields.get(path) ?? [])
+        .sort()
+        .join(', ')}]`,
+    ]),
+  )
 }
 
 function countDifference(object: string, expected: Group, found: Group): Difference {
-  if (found.count === 0) return { object, type: 'missing', fields: [...expected.fields].map(([path, value]) => ({ path, expected: value })) }
+  if (found.count === 0)
+    return { object, type: 'missing', fields: [...expected.fields].map(([path, value]) => ({ path, expected: value })) }
   if (expected.count === 0) return { object, type: 'extra', fields: [...found.fields].map(([path, actual]) => ({ path, actual })) }
   const fields = [{ path: 'number of objects', expected: String(expected.count), actual: String(found.count) }]
   return { object, type: found.count < expected.count ? 'missing' : 'extra', fields }

@@ -51,7 +51,12 @@ function writePlans(runs: readonly Recording[]): HuntPlan[] {
     const occurrence = countIn(writes.slice(0, i + 1))
     if (runs.some((run) => countIn(run.writes) < occurrence)) return []
     const write = `"${request.label} ${object}" (${change === 0 ? 'at start' : `change ${change}`}${isStable && occurrence > 1 ? `, occurrence ${occurrence}` : ''})`
-    const openings = { 'crash-after': 'Crash after', 'crash-before': 'Crash before', 'lost-response': 'Lost response to', conflict: 'Conflict on' }
+    const openings = {
+      'crash-after': 'Crash after',
+      'crash-before': 'Crash before',
+      'lost-response': 'Lost response to',
+      conflict: 'Conflict on',
+    }
     return writeFaults
       .filter((fault) => fault !== 'conflict' || request.isConditional)
       .map((fault) => plan(`${openings[fault]} ${write}`, { fault, ...selector, occurrence }))

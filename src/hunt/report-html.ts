@@ -23,7 +23,9 @@ function differenceHtml(difference: Difference): string {
 }
 
 function findingHtml({ description, differences, failures, timeline, output, plan }: Finding, i: number): string {
-  const rows = timeline.map(({ atMs, source, message }) => `<tr class="${source}"><td>${atMs} ms</td><td>${source}</td><td>${text(message)}</td></tr>`)
+  const rows = timeline.map(
+    ({ atMs, source, message }) => `<tr class="${source}"><td>${atMs} ms</td><td>${source}</td><td>${text(message)}</td></tr>`,
+  )
   return `<section id="finding-${i + 1}"><h2>Finding ${i + 1}: ${text(description)}</h2>
 <p class="meta">Confirmed by a second run. <span class="expected">- without faults</span>, <span class="actual">+ with the fault</span></p>
 ${failures.map(({ check, message }) => `<h3>${text(check)}</h3><pre>${text(message)}</pre>`).join('')}
@@ -39,8 +41,12 @@ function pointRow({ outcome, finding, description, symptoms = [] }: PointResult)
 
 function coverage(points: readonly PointResult[]): string {
   const outcomes = ['passed', 'failed', 'unconfirmed', 'not-reached', 'skipped']
-  const count = (fault: string, outcome: string): number => points.filter((point) => point.fault === fault && point.outcome === outcome).length
-  const rows = [...new Set(points.map(({ fault }) => fault))].map((fault) => [fault, ...outcomes.map((outcome) => String(count(fault, outcome)))])
+  const count = (fault: string, outcome: string): number =>
+    points.filter((point) => point.fault === fault && point.outcome === outcome).length
+  const rows = [...new Set(points.map(({ fault }) => fault))].map((fault) => [
+    fault,
+    ...outcomes.map((outcome) => String(count(fault, outcome))),
+  ])
   return table(['Fault', 'Passed', 'Failed', 'Unconfirmed', 'Not reached', 'Skipped'], rows)
 }
 

@@ -13,7 +13,10 @@ const effects: Readonly<Record<Difference['type'], string>> = {
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 const shortened = (value: string): string => (value.length > valueLengthMax ? `${value.slice(0, valueLengthMax)}...` : value)
-const limited = (lines: readonly string[]): string[] => [...lines.slice(0, linesMax), ...(lines.length > linesMax ? [`(${lines.length - linesMax} more)`] : [])]
+const limited = (lines: readonly string[]): string[] => [
+  ...lines.slice(0, linesMax),
+  ...(lines.length > linesMax ? [`(${lines.length - linesMax} more)`] : []),
+]
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
 
 export function headline({ object, type }: Difference): string {
@@ -50,7 +53,9 @@ export function textReport(result: HuntResult): string {
   const doubtful = result.points.filter(({ symptoms }) => symptoms)
   return [
     ...result.findings.flatMap(findingLines),
-    ...limited(doubtful.map(({ outcome, description, symptoms }) => `${outcome}: ${description}: ${shortened(symptoms?.join('; ') ?? '')}`)),
+    ...limited(
+      doubtful.map(({ outcome, description, symptoms }) => `${outcome}: ${description}: ${shortened(symptoms?.join('; ') ?? '')}`),
+    ),
     ...result.notes,
     `${result.verdict}: ${summary(result)}`,
   ].join('\n')

@@ -18,7 +18,7 @@ export interface ClientRequest extends RequestInfo {
 
 const decoder = new TextDecoder()
 
-export const objectId = ({ namespace, name }: { readonly namespace?: string; readonly name: string }): string =>
+export const objectId = ({ namespace, name }: { readonly namespace?: string | undefined; readonly name: string }): string =>
   name && namespace ? `${namespace}/${name}` : name
 
 export function classify({ method, path, headers, body }: ApiRequest): ClientRequest {

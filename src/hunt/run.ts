@@ -178,7 +178,9 @@ export class Run implements RunControl, OperatorListener {
   #state(): State {
     const { observer } = this.testbed
     const { events } = observer
-    const late = new Set(events.slice(this.faultOffset ?? events.length).flatMap(({ type, object }) => (type === 'ADDED' ? object.metadata.uid : [])))
+    const late = new Set(
+      events.slice(this.faultOffset ?? events.length).flatMap(({ type, object }) => (type === 'ADDED' ? object.metadata.uid : [])),
+    )
     const deleted = events.filter(({ type, object }) => type === 'DELETED' && !late.has(object.metadata.uid))
     return { objects: observer.objects(), deleted: deleted.map(({ object }) => object) }
   }
@@ -213,7 +215,7 @@ export class Run implements RunControl, OperatorListener {
     const event = status < 300 ? observer.events.slice(offset).find((one) => concerns(request, one) && isOwn(one.object)) : undefined
     const object = event ? objectId(event.object.metadata) : request.object
     if (event && read(event.object)) this.writes.push({ change, request, object })
-    if (event || status >= 300) this.#record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
+    if ((event && read(event.object)) || status >= 300) this.#record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
     await this.#injector.afterWrite?.(request, status)
     return frames
   }
@@ -226,7 +228,8 @@ export class Run implements RunControl, OperatorListener {
   onExit(message: string): void {
     this.#record('operator', `Process ${message}`)
     if (!this.#options.test) this.#ended.abort(new CodedError('OperatorFailed', `The operator ${message} in a run without faults`))
-    else if (++this.#exits >= exitsMax) this.#ended.abort(new CodedError('OperatorFailed', `The operator is in a crash loop: it ${message}`))
+    else if (++this.#exits >= exitsMax)
+      this.#ended.abort(new CodedError('OperatorFailed', `The operator is in a crash loop: it ${message}`))
   }
 
   acted(message: string): void {

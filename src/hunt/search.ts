@@ -21,7 +21,7 @@ export class Search {
   readonly #references: Run[] = []
   readonly #findings: Finding[] = []
   readonly #points: PointResult[] = []
-  /** Fault and symptoms, to the finding's number. */
+  /** Symptoms, to the finding's number. */
   readonly #known = new Map<string, number>()
   readonly #notes: string[] = []
   /** Invariants that are violated without any fault. */
@@ -46,7 +46,10 @@ export class Search {
     this.#total = plans.length
     const testingBegan = clock.monotonic()
     for (const plan of plans)
-      this.#points.push({ ...titleOf(plan), ...(clock.monotonic() - began < settings.budgetMs ? await this.#test(plan) : { outcome: 'skipped' }) })
+      this.#points.push({
+        ...titleOf(plan),
+        ...(clock.monotonic() - began < settings.budgetMs ? await this.#test(plan) : { outcome: 'skipped' }),
+      })
     const tested = plans.length - this.#count('skipped')
     return {
       verdict: this.#verdict(),
@@ -64,10 +67,17 @@ export class Search {
     const isFirst = this.#references.length === 0
     const run = await new Run(this.#testbed, { settleMs: this.#settleMs * (isFirst ? firstRunFactor : 1) }).execute()
     if (!run.writes.some(({ change }) => change > 0 || run.changes.length === 0))
-      throw operatorError(this.#testbed, 'NoWrites', 'The operator changed no object in response to the workload. Check its namespace and permissions, or add a wait step if it is slow.')
+      throw operatorError(
+        this.#testbed,
+        'NoWrites',
+        'The operator changed no object in response to the workload. Check its namespace and permissions, or add a wait step if it is slow.',
+      )
     this.#settleMs = Math.max(this.#settleMs, 1.5 * run.longestPauseMs)
     this.#references.push(run)
-    this.#oracle = new Oracle(this.#references.map(({ states }) => states), this.#testbed.read)
+    this.#oracle = new Oracle(
+      this.#references.map(({ states }) => states),
+      this.#testbed.read,
+    )
     for (const { check, message } of run.failures) this.#broken.set(check, message)
   }
 
@@ -90,14 +100,15 @@ export class Search {
     const symptoms = this.#symptoms(first)
     if (!hasActed(first)) return { outcome: 'not-reached', ...(symptoms.length > 0 && { symptoms }) }
     if (symptoms.length === 0) return { outcome: 'passed' }
-    const key = JSON.stringify([title.fault, symptoms])
+    const key = JSON.stringify(symptoms)
     const known = this.#known.get(key)
     if (known) return { outcome: 'failed', finding: known }
     this.#progress('confirming', title)
     // One more fault-free run rules out values that drift with time.
     await this.#learn()
     const second = await this.#attempt(plan, confirmationFactor)
-    if (!hasActed(second) || !this.#symptoms(second).some((symptom) => symptoms.includes(symptom))) return { outcome: 'unconfirmed', symptoms }
+    if (!hasActed(second) || !this.#symptoms(second).some((symptom) => symptoms.includes(symptom)))
+      return { outcome: 'unconfirmed', symptoms }
     const { differences, timeline, output } = second
     const finding = this.#findings.push({ ...title, differences, failures: this.#failures(second), timeline, output, plan })
     this.#known.set(key, finding)
@@ -115,7 +126,9 @@ export class Search {
   }
 
   #symptoms(run: Run): string[] {
-    const differences = run.differences.flatMap(({ object, type, fields }) => type === 'changed' ? fields.map(({ path }) => `${object}: ${path}`) : `${object}: ${type}`)
+    const differences = run.differences.flatMap(({ object, type, fields }) =>
+      type === 'changed' ? fields.map(({ path }) => `${object}: ${path}`) : `${object}: ${type}`,
+    )
     return [...new Set([...differences, ...this.#failures(run).map(({ check }) => check)])]
   }
 
@@ -129,7 +142,11 @@ export class Search {
     if (this.#findings.length > 0) return 'failed'
     if (skipped > 0) return 'inconclusive'
     if (this.#count('passed') > this.#total / 2) return 'passed'
-    this.#notes.push(this.#total === 0 ? 'None of the chosen faults applies to this operator.' : 'At least half of the points were not reached or not confirmed.')
+    this.#notes.push(
+      this.#total === 0
+        ? 'None of the chosen faults applies to this operator.'
+        : 'At least half of the points were not reached or not confirmed.',
+    )
     return 'inconclusive'
   }
 

@@ -65,11 +65,17 @@ async function pingActors({ system: { supervisor }, observer }: Testbed): Promis
 function notSettled({ operator, observer: { lastChange, events }, settings, read }: Testbed, began: number): CodedError {
   const limit = formatDuration(settings.timeoutMs)
   if (!operator.isConnected)
-    return new CodedError('OperatorFailed', `The operator sent no API request within ${limit}. It must read $KUBECONFIG, or be given {kubeconfig} as an argument.`)
+    return new CodedError(
+      'OperatorFailed',
+      `The operator sent no API request within ${limit}. It must read $KUBECONFIG, or be given {kubeconfig} as an argument.`,
+    )
   if (!lastChange || lastChange.timeMs < began + settings.timeoutMs / 2)
     return new CodedError('NotSettled', `The operator did not settle within ${limit}: it keeps computing or sending requests`)
   const before = events.slice(0, events.indexOf(lastChange)).findLast(({ key }) => key === lastChange.key)
   const [path] = [...(read(lastChange.object) ?? [])].find(([path, value]) => before && read(before.object)?.get(path) !== value) ?? []
   const rule = `${lastChange.object.kind}${path ? `:${path}` : ''}`
-  return new CodedError('NotSettled', `The operator did not settle within ${limit}: ${describeObject(lastChange.object)} keeps changing. If that is intended, ignore "${rule}".`)
+  return new CodedError(
+    'NotSettled',
+    `The operator did not settle within ${limit}: ${describeObject(lastChange.object)} keeps changing. If that is intended, ignore "${rule}".`,
+  )
 }

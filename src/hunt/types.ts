@@ -117,7 +117,7 @@ export interface PointResult {
   readonly description: string
   /** unconfirmed: it failed only once. not-reached: the fault never acted. skipped: the budget ran out. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached' | 'skipped'
-  /** The finding's number, from 1. Points with the same fault and symptoms share one. */
+  /** The finding's number, from 1. Points with the same symptoms share one. */
   readonly finding?: number
   /** What an unconfirmed point showed. */
   readonly symptoms?: readonly string[]

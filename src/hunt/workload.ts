@@ -29,7 +29,8 @@ export async function readWorkload(given: HuntOptions['workload']): Promise<Work
   const file = typeof given === 'string' ? given : undefined
   const origin = file === undefined ? 'the workload' : `"${file}"`
   const document = file === undefined ? given : await readDocument(file)
-  const { command, steps: list = document } = isRecord(document) && Object.keys(document).length === 1 ? document : ({} as Record<string, unknown>)
+  const { command, steps: list = document } =
+    isRecord(document) && Object.keys(document).length === 1 ? document : ({} as Record<string, unknown>)
   if (isCommand(command)) return { command }
   if (!Array.isArray(list) || list.length === 0 || list.length > stepsMax)
     throw invalid(origin, `expected a list of 1 to ${stepsMax} steps, such as "- apply: widget.yaml", or "command: [PROGRAM, ARG]"`)
@@ -74,7 +75,11 @@ function deleteStep(ref: string): Step {
 
 function patchStep({ patch: ref, merge }: Record<string, unknown>, origin: string): Step {
   if (!isRef(ref) || !isRecord(merge)) throw invalid(origin, 'patch must be TYPE/NAME, and merge an object')
-  return { description: `patch ${ref}`, names: ref.split('/').slice(1), run: (cluster, options) => cluster.client.patch(ref, merge, options) }
+  return {
+    description: `patch ${ref}`,
+    names: ref.split('/').slice(1),
+    run: (cluster, options) => cluster.client.patch(ref, merge, options),
+  }
 }
 
 function waitStep({ wait: ref, for: condition, field, equals }: Record<string, unknown>, origin: string): Step {
@@ -82,6 +87,13 @@ function waitStep({ wait: ref, for: condition, field, equals }: Record<string, u
   if (typeof condition === 'string')
     return { description: `wait for ${ref} (${condition})`, run: (cluster, options) => cluster.waitFor(ref, condition, options) }
   if (typeof field !== 'string') throw invalid(origin, 'for and field must be strings')
-  const holds = (object: Unstructured): boolean => isSame(field.split('.').reduce((value, key) => value?.[key], object), equals)
-  return { description: `wait for ${ref} (${field} = ${JSON.stringify(equals)})`, run: (cluster, options) => cluster.waitFor(ref, holds, options) }
+  const holds = (object: Unstructured): boolean =>
+    isSame(
+      field.split('.').reduce((value, key) => value?.[key], object),
+      equals,
+    )
+  return {
+    description: `wait for ${ref} (${field} = ${JSON.stringify(equals)})`,
+    run: (cluster, options) => cluster.waitFor(ref, holds, options),
+  }
 }

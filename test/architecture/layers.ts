@@ -85,8 +85,14 @@ export const layers: Readonly<Record<string, Layer>> = {
   study: { may: ['base', 'telemetry', 'kernel', 'raft', 'api', 'client', 'chaos', 'trace', 'sim'], faces: ['store'] },
   // Test runner integrations use a cluster as any other program does.
   runners: { may: ['base', 'api'], also: ['^src/index[.]ts$'] },
+  // Drives a live cluster and an external process. It has its own entry point, so src/index.ts does not load it.
+  hunt: {
+    may: ['base', 'kernel', 'api', 'chaos', 'cluster'],
+    faces: ['store', 'apiserver'],
+    also: ['^src/(apiserver/pipeline/router|sim/directed/variety)[.]ts$'],
+  },
   cli: {
-    may: ['base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
+    may: ['hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
       '^src/(index|sim/(run|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',

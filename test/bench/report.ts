@@ -9,7 +9,7 @@ export interface Figure {
   readonly bench: string
   /** What was measured, in words. */
   readonly what: string
-  readonly unit: 'ms' | 'MiB' | '1/s' | 'ratio'
+  readonly unit: 'ms' | 'MiB' | '1/s' | '1/min' | 'ratio'
   /** How many samples. */
   readonly samples: number
   readonly min: number

@@ -7,7 +7,10 @@ import { buildSync } from 'esbuild'
 
 export const operators = join(import.meta.dirname, '../../../test/hunt/operators')
 export const python = ['python3', '-S', join(operators, 'widget.py')]
-export const needsPython = { skip: spawnSync('python3', ['-V']).status !== 0 && 'Python is missing: apt-get install python3', timeout: 600_000 }
+export const needsPython = {
+  skip: spawnSync('python3', ['-V']).status !== 0 && 'Python is missing: apt-get install python3',
+  timeout: 600_000,
+}
 
 /** Bundled, because @kubernetes/client-node has hundreds of modules to load and a hunt starts the operator for every point. */
 export function nodeOperator(): string[] {

@@ -7,7 +7,10 @@ import { base, needsPython, nodeOperator, plantedBugs, python, workload } from '
 const runs = Number(process.env.TROUPE_HUNT_RUNS ?? 1)
 t.setTimeout(runs * 1_200_000)
 
-for (const [language, command, options] of [['Python', python, needsPython], ['Node', nodeOperator(), { timeout: 600_000 }]]) {
+for (const [language, command, options] of [
+  ['Python', python, needsPython],
+  ['Node', nodeOperator(), { timeout: 600_000 }],
+]) {
   for (const { bug, fault, steps, object, type } of plantedBugs)
     t.test(`${language}: ${fault} finds the ${bug} bug`, { ...options }, async (t) => {
       const result = await hunt({ ...base, command: [...command, bug], workload: workload.slice(0, steps), faults: [fault] })

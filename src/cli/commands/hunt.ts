@@ -33,7 +33,11 @@ const barWidth = 20
 export async function runHunt(flags: HuntFlags, command: readonly string[]): Promise<number> {
   const options = optionsOf(flags, command, await freeName(flags.name))
   const { out, report = join(out, flags.plan ? 'replay.html' : 'report.html'), quiet, json = false } = flags
-  for (const folder of [out, dirname(report)]) await writing(folder, mkdir(folder, { recursive: true }).then(() => access(folder, constants.W_OK)))
+  for (const folder of [out, dirname(report)])
+    await writing(
+      folder,
+      mkdir(folder, { recursive: true }).then(() => access(folder, constants.W_OK)),
+    )
   const stopped = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort(128 + os.signals[signal]))
   let unpublish = async (): Promise<void> => {}

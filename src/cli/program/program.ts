@@ -5,6 +5,7 @@ import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
 import { addControl } from './control.js'
 import { addEnvtest } from './envtest.js'
+import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
 import { addSim } from './sim.js'
@@ -34,6 +35,7 @@ export function buildProgram(run: Run): Command {
   addEnvtest(program, run)
   addSim(program, run)
   addChaos(program, run)
+  addHunt(program, run)
   addTrace(program, run)
   addStudy(program, run)
   addStore(program, run)

@@ -101,7 +101,10 @@ async function forward(request: IncomingMessage, response: ServerResponse, { ser
 }
 
 function tunnel({ server, surroundings: { pki } }: Started, { user }: GatewayOptions, request: IncomingMessage, socket: Duplex): void {
-  const { certificate: cert, key } = issueByClusterCa(pki, { subject: { commonName: user.name, organizations: user.groups }, usage: 'client' })
+  const { certificate: cert, key } = issueByClusterCa(pki, {
+    subject: { commonName: user.name, organizations: user.groups },
+    usage: 'client',
+  })
   const { hostname, port } = new URL(server)
   const upstream = connect({ host: hostname, port: Number(port), ca: pki.caCertificate, cert, key })
   const { authorization: _, ...headers } = request.headersDistinct

@@ -45,7 +45,9 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
     isRunnable: () => pid !== undefined && !hasExited && isRunnable(String(pid)),
     exit: new Promise((resolve) => {
       child.once('error', (error) => resolve({ ok: false, message: `could not be run (${error.message})` }))
-      child.once('close', (code, signal) => resolve({ ok: code === 0, message: signal ? `was ended by ${signal}` : `exited with code ${code}` }))
+      child.once('close', (code, signal) =>
+        resolve({ ok: code === 0, message: signal ? `was ended by ${signal}` : `exited with code ${code}` }),
+      )
     }),
   }
 }

@@ -18,7 +18,8 @@ const cleanUp = (name) => core.deleteNamespacedConfigMap({ namespace, name }).ca
 async function ensureSecret({ apiVersion, kind, metadata: { name, uid } }) {
   if ((await core.listNamespacedSecret({ namespace, labelSelector: `widget=${uid}` })).items.length > 0) return false
   const metadata = { generateName: `${name}-`, labels: { widget: uid }, ownerReferences: [{ apiVersion, kind, name, uid }] }
-  const create = () => core.createNamespacedSecret({ namespace, body: { metadata, stringData: { password: randomBytes(8).toString('hex') } } })
+  const create = () =>
+    core.createNamespacedSecret({ namespace, body: { metadata, stringData: { password: randomBytes(8).toString('hex') } } })
   await (bug === 'blind-retry' ? create().catch(create) : create())
   return true
 }
@@ -30,7 +31,9 @@ async function sync(name) {
     await core.createNamespacedConfigMap({ namespace, body: { metadata: { name, labels: { widget: name } } } }).catch(tolerate(409))
   if (widget.status || reported.has(widget.metadata.uid)) return
   if (bug === 'dropped-conflict') reported.add(widget.metadata.uid)
-  await custom.replaceNamespacedCustomObjectStatus({ ...widgets, name, body: { ...widget, status: { phase: 'Ready' } } }).catch(tolerate(409))
+  await custom
+    .replaceNamespacedCustomObjectStatus({ ...widgets, name, body: { ...widget, status: { phase: 'Ready' } } })
+    .catch(tolerate(409))
 }
 
 // Any other error ends the process, and the restart lists again.
@@ -46,7 +49,9 @@ async function run() {
       if (type !== 'ERROR') queue = queue.then(() => sync(metadata.name))
     }
     const { resourceVersion } = cached.metadata
-    await new Promise((done) => new Watch(config).watch('/apis/example.com/v1/namespaces/default/widgets', { resourceVersion }, enqueue, done))
+    await new Promise((done) =>
+      new Watch(config).watch('/apis/example.com/v1/namespaces/default/widgets', { resourceVersion }, enqueue, done),
+    )
     await queue
   }
 }
