@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { httpOutbound } from '../../src/apiserver/drivers/outbound.js'
+import { createWebhookClient } from '../../src/apiserver/egress/webhook-client.js'
 import { createPki } from '../../src/cluster/drivers/pki.js'
 import { probePort } from '../../src/cluster/drivers/port.js'
 import { renderKubeconfig } from '../../src/cluster/kubeconfig.js'
@@ -121,13 +122,16 @@ t.test('a real etcd can replace the launcher', { skip: noTool('etcd') }, async (
   await stop()
 })
 
-t.test("a webhook's caBundle may be its serving certificate", async (t) => {
-  const server = createServer({ cert: serving.serverCertificate, key: serving.serverKey }, (_, response) => response.end('reviewed'))
+t.test('a webhook works as envtest configures it: a doubled slash, and the serving certificate as caBundle', async (t) => {
+  const tls = { cert: serving.serverCertificate, key: serving.serverKey }
+  const server = createServer(tls, (request, response) => response.end(JSON.stringify({ path: request.url })))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => void server.close())
-  const call = (ca) => httpOutbound.request({ url: `https://127.0.0.1:${server.address().port}`, ca }, { method: 'GET', timeoutMs: 60_000 })
-  t.equal((await call(serving.serverCertificate)).body, 'reviewed')
-  await t.rejects(call(serving.adminCertificate), { code: 'OutboundFailed' }, 'but not another certificate of the same CA')
+  const url = `https://127.0.0.1:${server.address().port}//validate`
+  const callWebhook = createWebhookClient({ outbound: httpOutbound })
+  const call = (ca) => callWebhook({ client: { url, caBundle: btoa(ca) }, review: {}, timeoutMs: 60_000 })
+  t.equal((await call(serving.serverCertificate)).path, '/validate')
+  await t.rejects(call(serving.adminCertificate), /certificate/, 'another certificate of the same CA is not trusted')
 })
 
 t.test('a launcher exits when its parent is killed', async (t) => {

@@ -83,11 +83,14 @@ function addressOf({ service }: WebhookClientConfig, lookup: Lookup, random: Ran
   return service && serviceAddress(lookup, random, { ...service, port: service.port ?? httpsPort })
 }
 
-function makeEndpoint({ url, service, caBundle }: WebhookClientConfig, query: string): RemoteEndpoint {
+/** Drops repeated and trailing slashes, as client-go does. envtest's webhook URLs have the form `https://host//path`. */
+const cleanPath = (path: string): string => `/${path.split('/').filter(Boolean).join('/')}`
+
+function makeEndpoint({ url = '', service, caBundle }: WebhookClientConfig, query: string): RemoteEndpoint {
   const ca = caBundle ? { ca: textOfBase64(caBundle) } : {}
-  if (!service) return { url: `${url}${query}`, ...ca }
+  if (!service) return { url: `${url.replace(/(?<=^\w+:\/\/[^/]+)\/.*/, cleanPath)}${query}`, ...ca }
   const serverName = `${service.name}.${service.namespace}.svc`
-  return { url: `https://${serverName}:${service.port ?? httpsPort}${service.path ?? '/'}${query}`, serverName, ...ca }
+  return { url: `https://${serverName}:${service.port ?? httpsPort}${cleanPath(service.path ?? '')}${query}`, serverName, ...ca }
 }
 
 function answerOf({ status, body }: OutboundResponse, { kind, apiVersion }: Review): Review {

@@ -23,7 +23,7 @@ const object: Type = { name: 'an object', accepts: isObject }
 const strings: Type = { name: 'an array of strings', accepts: (value) => Array.isArray(value) && value.every(string.accepts) }
 const etcd: Type = { ...object, fields: { endpoints: required(strings), ca: string, certificate: string, key: string, prefix: string } }
 
-const optionTypes: Readonly<Record<keyof ClusterOptions | 'manifests' | 'startTimeoutMs', Type>> = {
+const optionTypes: Readonly<Record<keyof ClusterOptions, Type>> = {
   name: string,
   nodes: number,
   runtime: either(string, strings),
