@@ -15,13 +15,13 @@ const annotation = 'kubernetes.io/limit-ranger'
 export const limitRanger: AdmissionPlugin = {
   name: 'LimitRanger',
   admit(attributes, world) {
-    if (attributes.operation !== 'CREATE' || !isAbout(attributes, '', 'pods')) return
+    if (!setsPodResources(attributes)) return
     for (const item of itemsOf(attributes, world)) if (item.type === 'Container') setDefaults(attributes.object as Pod & KubeObject, item)
   },
   validate(attributes, world) {
     const { operation, object } = attributes
     if (operation !== 'CREATE' && operation !== 'UPDATE') return
-    const isPod = isAbout(attributes, '', 'pods') && operation === 'CREATE'
+    const isPod = setsPodResources(attributes)
     if (!isPod && !isAbout(attributes, '', 'persistentvolumeclaims')) return
     for (const items of perRange(attributes, world)) {
       const errors = items.flatMap((item) =>
@@ -31,6 +31,10 @@ export const limitRanger: AdmissionPlugin = {
       if (texts.length > 0) throw forbiddenBy(attributes, texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`)
     }
   },
+}
+
+function setsPodResources({ kind, operation, subresource }: Attributes): boolean {
+  return kind.group === '' && kind.plural === 'pods' && (subresource === 'resize' || (subresource === '' && operation === 'CREATE'))
 }
 
 function perRange({ namespace }: Attributes, world: AdmissionWorld): LimitRangeItem[][] {

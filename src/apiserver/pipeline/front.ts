@@ -34,6 +34,7 @@ import type { CreateHeaderCompression } from '../ports/listener.js'
 import type { ApiServerSettings } from '../protocol.js'
 import { createProtobufEncoder } from '../response/protobuf-encoding.js'
 import { createDiscovery } from '../routes/discovery.js'
+import { kubeletPortInfo } from '../routes/kubelet-port.js'
 import { type CompileOpenApi, createOpenApi } from '../routes/openapi.js'
 import { createPaths } from '../routes/paths.js'
 import { serverChecks } from '../routes/server-checks.js'
@@ -168,6 +169,7 @@ export function createFront(options: FrontOptions): Pipeline {
     resources: options.handler,
     reviews: createReviews({ clock: context.clock, registry, ...identity, admission }),
     streams: createStreams({ context, lookup, registry, compression: options.compression, admission }),
+    kubeletPort: (incoming) => kubeletPortInfo(incoming, lookup),
     ready: () => readiness.wait(),
     extensions: options.extensions,
     forward: (server, call) => forwardTo(server, call, { lookup, random, forwarding: options.forwarding }),

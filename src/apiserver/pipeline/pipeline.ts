@@ -33,6 +33,7 @@ import { isLarge } from '../response/list-stream.js'
 import { negotiate, negotiateError } from '../response/negotiation.js'
 import type { ProtobufEncoder } from '../response/protobuf-encoding.js'
 import { EncodedWatch, messagesOf, watchContentType } from '../response/watch-encoding.js'
+import { serveKubeletPort } from '../routes/kubelet-port.js'
 import { pageNotFound } from '../routes/paths.js'
 import { channelsReply } from '../streaming/channels.js'
 import { Call, within } from './call.js'
@@ -60,6 +61,8 @@ export interface PipelineOptions {
   readonly reviews: (target: ResourceTarget) => Handler | undefined
   /** Subresources that stream (log, exec, attach, portforward, proxy); undefined for any other. */
   readonly streams: (target: ResourceTarget) => StreamHandler | undefined
+  /** Recognizes requests that came to a node's kubelet port. */
+  readonly kubeletPort: (incoming: Incoming) => RequestInfo | undefined
   /** Servers that this one answers for. */
   readonly extensions: { at(path: string): ExtensionServer | undefined }
   readonly forward: (server: ExtensionServer, call: ForwardedCall) => Promise<Reply>
@@ -105,7 +108,8 @@ export function createPipeline(options: PipelineOptions): Pipeline {
     let trail: Trail | undefined
     const waits: Waits = { queue: 0, mutating: 0, validating: 0 }
     try {
-      info = requestInfo(incoming.method, path, query)
+      const forKubelet = options.kubeletPort(incoming)
+      info = forKubelet ?? requestInfo(incoming.method, path, query)
       // Before the first policy and accounts are there, everybody would be refused everything: who came early waits.
       const pending = healthPaths.test(path) ? undefined : options.ready()
       if (pending) await pending
@@ -121,7 +125,7 @@ export function createPipeline(options: PipelineOptions): Pipeline {
       const asked: Asked = { incoming, info, path, query, user: impersonated?.user ?? user, headers, trail, waits }
       const run = (): Promise<Reply> =>
         options.faults.around(asked, (own) => handle(options, own === incoming ? asked : { ...asked, incoming: own }))
-      reply = await options.flow.handle(asked, run)
+      reply = await (forKubelet ? serveKubeletPort(options, asked) : options.flow.handle(asked, run))
     } catch (error) {
       reply = errorReply(options, error, { incoming, query, headers })
       if (options.audit) trail = await auditFailure(options.audit, trail, error, { incoming, info, auditId: headers['audit-id'] as string })

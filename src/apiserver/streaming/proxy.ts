@@ -64,7 +64,8 @@ export async function proxyReply(call: ApiCall, incoming: Incoming, options: Opt
   const to = await destinationOf(target, options.lookup)
   if (target.rest === '' && !call.path.endsWith('/') && (call.method === 'GET' || call.method === 'HEAD'))
     return { type: 'whole', status: 301, headers: { location: `${call.path}/${query}` }, body: '' }
-  if (to.pod === undefined) return kubeletReply(call, to.node, `/${target.rest}`, options)
+  if (to.pod === undefined)
+    return kubeletReply(call, to.node, `/${target.rest}`.replace(/\/?$/, call.path.endsWith('/') ? '/' : ''), options.context)
   const stream = options.context
     .actor<KubeletProtocol>(kubeletName(to.node))
     .stream('dial', { namespace: to.namespace, pod: to.pod, port: to.port, tls: to.tls }, { signal: incoming.signal })
@@ -91,7 +92,12 @@ export async function proxyReply(call: ApiCall, incoming: Incoming, options: Opt
 }
 
 /** What the node's kubelet answers: it serves nothing but what can be read. */
-async function kubeletReply({ method, signal }: ApiCall, node: string, path: string, { context }: Options): Promise<Reply> {
+export async function kubeletReply(
+  { method, signal }: Pick<Incoming, 'method' | 'signal'>,
+  node: string,
+  path: string,
+  context: Context,
+): Promise<Reply> {
   if (method !== 'GET' && method !== 'HEAD') return { type: 'whole', status: 405, headers: {}, body: '' }
   const kubelet = context.actor<KubeletProtocol>(kubeletName(node))
   const { status, contentType, body } = await kubelet.call('http', { path }, { signal }).catch((error: unknown) => {

@@ -52,9 +52,9 @@ export const gatesWithoutEffect: Readonly<Record<string, ReadonlySet<string>>> =
   'No CPU manager, topology manager, swap or cgroup driver settings': words(`CPUManagerPolicyBetaOptions CPUManagerPolicyOptions
     CustomCPUCFSQuotaPeriod DisableCPUQuotaWithExclusiveCPUs KubeletCgroupDriverFromCRI NodeSwap TopologyManagerPolicyBetaOptions
     TopologyManagerPolicyOptions`),
-  'Kubelets have no listener or certificates': words(`ExtendWebSocketsToKubelet KubeletFineGrainedAuthz ReloadKubeletClientCAFile
+  'Kubelets have no streaming port or certificates': words(`ExtendWebSocketsToKubelet ReloadKubeletClientCAFile
     ReloadKubeletServerCertificateFile RotateKubeletServerCertificate`),
-  'No checkpoint, node log, pressure stall or pod resources API': words(`ContainerCheckpoint KubeletPSI NodeLogQuery
+  'No checkpoint, node log query, pressure stall or pod resources API': words(`ContainerCheckpoint KubeletPSI NodeLogQuery
     KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods`),
   'Images are removed only by `troupe image rm` and `prune`': words('ImageMaximumGCAge KubeletSeparateDiskGC'),
   'Any pod may use an image that is already in the store': words('KubeletEnsureSecretPulledImages'),

@@ -25,6 +25,7 @@ import { createEvictionManager } from './eviction.js'
 import { createHostPorts } from './host-ports.js'
 import { createHttpApi } from './http-api.js'
 import { mutated } from './mutants.js'
+import { nodeLogs } from './node-logs.js'
 import { keepNodeRegistered } from './node-registration.js'
 import { nodeReference } from './node-status.js'
 import { createObjectCache } from './object-cache.js'
@@ -188,6 +189,12 @@ function begin(
     config,
     runtime: given.runtime,
     pods: () => workers().flatMap(({ state }) => (state.gone ? [] : [state.pod])),
+    logs: (path) =>
+      nodeLogs(
+        parts,
+        workers().map(({ state }) => state),
+        path,
+      ),
   })
   return {
     calls: { http: ({ path }) => http(path), powerOff },

@@ -5,10 +5,11 @@ import { networkEnvironment } from '../network/loopback.js'
 import type { ContainerConfig, ContainerSecurity, Mount, PulledImage, RuntimeInfo, SecurityProfile } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
 import { ConfigError, type EnvironmentSources, environmentOf, expand } from './environment.js'
+import { oomScoreAdjust } from './oom-score.js'
 import { hasFeature } from './pod-fields.js'
-import { bytesOf, runtimeResources, withPodLimits } from './pod-resources.js'
+import { runtimeResources, withPodLimits } from './pod-resources.js'
 import { containerSpec, formatPod, type PodState } from './pod-state.js'
-import { qosClassOf } from './status.js'
+import { allocatedPod } from './resize.js'
 import type { VolumePlace } from './volumes.js'
 
 export interface ContainerParts {
@@ -58,7 +59,7 @@ export async function containerConfig(state: PodState, container: Container, par
     })),
     ...devicesOf(container, parts),
     ...targetOf(state, container, parts.info),
-    oomScoreAdj: oomScoreAdjust(pod, container, parts.info.memoryBytes),
+    oomScoreAdj: oomScoreAdjust(allocatedPod(state), container, parts.info.memoryBytes),
     logPath: parts.logPath,
     stdin: container.stdin ?? false,
     stdinOnce: container.stdinOnce ?? false,
@@ -138,14 +139,6 @@ function targetOf({ pod, containers }: PodState, { name }: Container, info: Runt
   const id = containers.find((record) => record.name === target && record.phase === 'running')?.id
   if (!id) throw new ConfigError(`unable to find target container ${target}`)
   return { targetContainerId: id }
-}
-
-/** Makes the kernel's OOM killer prefer BestEffort pods, then Burstable ones with small requests (pkg/kubelet/qos). */
-function oomScoreAdjust(pod: Pod, { resources }: Container, capacityBytes: number): number {
-  const qosClass = pod.status?.qosClass ?? qosClassOf(pod)
-  if (qosClass === 'Guaranteed' || pod.spec?.priorityClassName === 'system-node-critical') return -997
-  if (qosClass === 'BestEffort') return 1000
-  return Math.min(Math.max(1000 - Math.floor((1000 * bytesOf(resources?.requests?.['memory'])) / capacityBytes), 3), 999)
 }
 
 function profileOf({ type, localhostProfile }: { type: string; localhostProfile?: string | undefined }, prefix: string): SecurityProfile {

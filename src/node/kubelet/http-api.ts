@@ -1,6 +1,6 @@
 /**
  * What a kubelet answers over HTTP (pkg/kubelet/server): its health, its pods, its configuration, and what they use. There is no
- * listener: the API server asks by message for nodes/proxy. Logs, exec and port-forward are streams of their own (protocol.ts).
+ * listener: the API server asks by message for nodes/proxy and port 10250. Logs, exec and port-forward are streams of their own (protocol.ts).
  */
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { formatTime, parseTime } from '../../client/time.js'
@@ -16,6 +16,8 @@ export interface HttpApiParts {
   readonly runtime: Pick<Runtime, 'stats'>
   /** Those that the node has, with their status. */
   readonly pods: () => readonly Pod[]
+  /** Serves a path below /logs/. */
+  readonly logs: (path: string) => Promise<NodeAnswer>
 }
 
 /** What a container uses, with the pod that it is of and what that says of it. */
@@ -36,6 +38,7 @@ export function createHttpApi(parts: HttpApiParts): (path: string) => Promise<No
   const running = (): Pod[] => pods().filter(({ status }) => status?.phase === 'Running')
   return async (path) => {
     if (healthPaths.has(path)) return answer('text/plain; charset=utf-8', 'ok')
+    if (path.startsWith('/logs/')) return parts.logs(path)
     switch (path.replace(/(.)\/$/, '$1')) {
       case '/pods':
         return json(listOf(pods()))

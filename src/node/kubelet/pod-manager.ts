@@ -72,9 +72,6 @@ export class PodManager {
   /** Deferred resizes that rank higher and now fit get the room first, even if their own retry is not due yet. */
   admitResize(state: PodState): ResizeRefusal | undefined {
     if (!this.#options.info.resizes) return { reason: 'Infeasible', message: 'In-place pod resize is not supported on this node' }
-    // Running containers cannot be moved into a pod cgroup that is created after them.
-    if (state.pod.spec?.resources && !state.allocated && this.#options.parts.runtime.updateSandbox)
-      return { reason: 'Infeasible', message: 'spec.resources cannot be added to a pod that started without it' }
     const counted = new Map(this.#active().map((each) => [each, allocatedPod(each)]))
     const check = (one: PodState) =>
       judgeResize(

@@ -71,12 +71,21 @@ export function withPodLimits(
   return pod?.limits ? { ...own, limits: { ...pod.limits, ...own?.limits } } : own
 }
 
-/** The pod's own cgroup settings. Without a pod-level limit, a resource is limited only if every container limits it. */
+/**
+ * The pod's own cgroup settings. Without spec.resources it has only a CPU weight. Otherwise a resource is limited if the pod, or every
+ * container, limits it.
+ */
 export function sandboxResources(pod: Pod): ContainerResources {
   const { requests, limits = {} } = podTotals(pod)
+  if (!pod.spec?.resources) return runtimeResources({ requests })
   const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]
   const isLimited = (name: string) => pod.spec?.resources?.limits?.[name] || containers.every(({ resources }) => resources?.limits?.[name])
   return runtimeResources({ requests, limits: Object.fromEntries(Object.entries(limits).filter(([name]) => isLimited(name))) })
+}
+
+/** A pod with requests may get spec.resources later, and running containers cannot move into a new parent cgroup. */
+export function needsPodGroup(pod: Pod): boolean {
+  return pod.spec?.resources !== undefined || Object.keys(podRequests(pod)).length > 0
 }
 
 export function runtimeResources({ limits = {}, requests = {} }: ResourceRequirements = {}): ContainerResources {

@@ -33,8 +33,9 @@ export async function resizeSandbox(parts: KubeletParts, state: PodState): Promi
 }
 
 /** During a resize the pod's cgroup must hold both the old and the new limits, because a container's may not exceed it. */
-export async function widenSandbox({ runtime }: KubeletParts, state: PodState): Promise<void> {
-  if (!state.sandboxResize) return
+export async function widenSandbox(parts: KubeletParts, state: PodState): Promise<void> {
+  if (!state.sandboxResize) return updateWeight(parts, state)
+  const { runtime } = parts
   const before = (await runtime.list()).sandboxes.find(({ id }) => id === state.sandboxId)?.config.resources ?? {}
   const after = sandboxResources(allocatedPod(state))
   const widest = (key: 'memoryLimitBytes' | 'cpuLimitMillis' | 'cpuRequestMillis'): ContainerResources =>
@@ -44,6 +45,13 @@ export async function widenSandbox({ runtime }: KubeletParts, state: PodState): 
     ...widest('cpuLimitMillis'),
     ...widest('cpuRequestMillis'),
   })
+}
+
+/** Without spec.resources, the pod's CPU weight follows the requests of its containers. */
+async function updateWeight({ runtime, runtimeInfo }: KubeletParts, state: PodState): Promise<void> {
+  if (!runtime.updateSandbox || state.allocated || (state.pod.metadata.generation ?? 1) <= 1 || !(await runtimeInfo()).resizes) return
+  const sandbox = (await runtime.list()).sandboxes.find(({ id }) => id === state.sandboxId)
+  if (sandbox?.config.resources) await runtime.updateSandbox(sandbox.id, sandboxResources(allocatedPod(state)))
 }
 
 async function checkPodMemory({ runtime }: KubeletParts, { pod, actual, allocated }: PodState): Promise<void> {

@@ -10,7 +10,7 @@ import { containerLabels } from './container-config.js'
 import type { KubeletParts } from './parts.js'
 import { podDirectory } from './pod-actions.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
-import { sandboxResources } from './pod-resources.js'
+import { needsPodGroup, sandboxResources } from './pod-resources.js'
 import { type PodState, podReference } from './pod-state.js'
 import { allocatedPod } from './resize.js'
 
@@ -42,7 +42,7 @@ export async function runSandbox(parts: KubeletParts, state: PodState, attempt: 
       ...(await writeResolvConf(parts, pod, `${directory}/resolv.conf`)),
       ...(await runtimeHandler(parts, pod, info)),
       ...(sysctls ? { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])) } : {}),
-      ...(state.allocated ? { resources: sandboxResources(allocatedPod(state)) } : {}),
+      ...(needsPodGroup(pod) ? { resources: sandboxResources(allocatedPod(state)) } : {}),
       namespaces: namespaceModes(pod, info),
       portMappings: portMappings(pod),
       labels: containerLabels(pod, 'POD'),

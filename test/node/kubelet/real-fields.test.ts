@@ -150,3 +150,15 @@ if (isRoot)
     await resize({ resources: resources('100m', '4Ki') })
     t.match(await event('sized', 'ResizeError'), /pod memory limit \(4096\) below current usage/)
   })
+
+if (isRoot)
+  t.test('pod-level limits can be added to a running pod', namespaces, async (t) => {
+    const script = 'cd /sys/fs/cgroup; while :; do cat memory.max memory/memory.limit_in_bytes 2>/dev/null; sleep 0.2; done'
+    await create('grown', { containers: [{ ...shell(script), resources: { requests: { memory: '16Mi' } } }] })
+    await settled('grown', 'running', (pod) => pod.status.phase === 'Running')
+    const resources = { requests: { memory: '32Mi' }, limits: { memory: '64Mi' } }
+    await must(200, 'PATCH', `${podsPath}/grown/resize`, { spec: { resources } }, 'application/merge-patch+json')
+    await until('the limit is 64Mi', async () => (await logs('grown')).endsWith(`${64 * 2 ** 20}\n`))
+    const { status } = await settled('grown', 'resized', (pod) => pod.status.resources?.limits !== undefined)
+    t.match(status, { resources, containerStatuses: [{ restartCount: 0 }] })
+  })

@@ -59,6 +59,36 @@ test('the in-cluster API', async (t) => {
   await eventually(t, () => kubectl('logs caller'), /^ok$/, 'with a verified certificate')
 })
 
+test('the ports of the kubelet and kube-proxy', async (t) => {
+  t.match(JSON.parse(await wget('web', '172.30.0.3:10256/healthz')), { healthy: true, lastUpdated: /^2/ })
+  t.equal(await wget('agent', '127.0.0.1:10249/proxyMode'), 'nftables')
+  await kubectl('create clusterrole scraper --verb=get --resource=nodes/healthz,nodes/log --resource-name=node-2')
+  await kubectl('create clusterrolebinding scraper --clusterrole=scraper --serviceaccount=default:default')
+  const script = `const get = (node, path, headers = { authorization: 'Bearer ' + process.env.TOKEN }) => new Promise((resolve) =>
+      require('https').get({ host: '172.30.0.' + node, port: 10250, path, headers, ca: process.env.CA, servername: 'kubernetes' },
+        (response) => resolve(response.resume().statusCode)))
+    Promise.all([get(3, '/healthz'), get(3, '/logs/'), get(3, '/healthz', {}), get(2, '/healthz'), get(3, '/pods'), get(3, '/version')])
+      .then((codes) => console.log(codes.join(' ')))`
+  const shell = 'cd /var/run/secrets/*/*/; CA=`cat ca.crt` TOKEN=`cat token` chroot /host "$0" -e "$1"'
+  const volumeMounts = [{ name: 'host', mountPath: '/host', readOnly: true }]
+  const container = { image: 'busybox', command: ['sh', '-c', shell, process.execPath, script], volumeMounts }
+  await create(
+    pod('scraper', container, { nodeName: 'node-1', restartPolicy: 'Never', volumes: [{ name: 'host', hostPath: { path: '/' } }] }),
+  )
+  await eventually(t, () => kubectl('logs scraper'), /^200 200 403 403 403 403\s*$/, 'only what the role allows, and never the API')
+
+  const logs = (path) => kubectl(`get --raw /api/v1/nodes/node-1/proxy/logs/pods/${path}`)
+  const [directory] = /default_scraper_[^/]+\//.exec(await logs(''))
+  const [, name] = /href="(.*)"/.exec(await logs(directory))
+  t.match(await logs(`${directory}${name}0.log`), / stdout F 200 200 /)
+  t.match(await logs(`${directory}${name}1.log`), /NotFound/)
+})
+
+test('a Service name may start with a digit', async (t) => {
+  await kubectl('expose pod web --name=1web --port=80')
+  await eventually(t, () => wget('client', '1web'), /^web$/, 'and resolves')
+})
+
 test("only port-forward reaches a pod's localhost", async (t) => {
   t.equal(await portForward('web', 81), 'web')
   t.equal(await kubectl('get --raw /api/v1/namespaces/default/services/web:80/proxy/'), 'web')

@@ -22,7 +22,7 @@ export const serviceStrategy: Strategy = {
   validateUpdate: validateServiceUpdate,
   validateStatusUpdate: validateServiceStatusUpdate,
   warnings: serviceWarnings,
-  nameRule: 'dns-1035-label',
+  nameRule: 'dns-label',
   allowCreateOnUpdate: true,
   selectableFields: {
     'spec.clusterIP': (object) => (object as Service).spec?.clusterIP ?? '',

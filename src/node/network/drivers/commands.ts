@@ -37,6 +37,8 @@ export async function createNamespace(path: string, sysctls: Readonly<Record<str
     ...Object.entries({ ip_forward: 1, icmp_ratelimit: 0, ...sysctls }).map(([name, value]) => `echo ${value} >ipv4/${name}`),
     // Link-local IPv6 would be a path around NetworkPolicy.
     'if [ -d ipv6 ]; then echo 1 >ipv6/conf/default/disable_ipv6; fi',
+    // As kube-proxy sets it: after the kernel's 60 s, a half-closed connection would lose its NAT entry. Absent until conntrack is loaded.
+    'echo 3600 >netfilter/nf_conntrack_tcp_timeout_close_wait || true',
   ]
   await run('unshare', [`--net=${path}`, 'sh', '-e'], script.join('\n'))
 }

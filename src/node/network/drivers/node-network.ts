@@ -5,6 +5,7 @@
 import { nodeTable, type PodPorts, shortHash } from '../node-tables.js'
 import type { BindFailure, NodeAddresses, NodeRules } from '../protocol.js'
 import { batched, createNamespace, ip, tableWriter } from './commands.js'
+import { type ComponentPortsOptions, openComponentPorts } from './component-ports.js'
 import { clearStaleFlows, type UdpEndpoints } from './conntrack.js'
 import { healthCheckServer } from './health-checks.js'
 import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
@@ -65,6 +66,8 @@ export async function openNodeNetwork(directory: string, router: Router, address
     setHostPorts([]),
   ])
 
+  let health: ReturnType<ComponentPortsOptions['proxyHealth']> = { healthy: false }
+  const ports = await openComponentPorts({ namespace, nodeIp: addresses.ip, apiServers: router.apiServers, proxyHealth: () => health })
   const sockets = namespaceSockets(namespace)
   const addLink = linkAdder(namespace)
   const writeServices = tableWriter(namespace, 'services')
@@ -83,7 +86,11 @@ export async function openNodeNetwork(directory: string, router: Router, address
     },
     setRules: batched(async (versions: NodeRules[]) => {
       const { services, policies } = versions.at(-1) as NodeRules
-      await Promise.all([writeServices(services.table), writePolicies(policies.table)])
+      await Promise.all([writeServices(services.table), writePolicies(policies.table)]).catch((error) => {
+        health = { ...health, healthy: false }
+        throw error
+      })
+      health = { healthy: true, lastUpdated: new Date() }
       await clearStaleFlows(namespace, udp, services.udp)
       udp = services.udp
       return setHealthChecks(services.healthChecks)
@@ -91,6 +98,7 @@ export async function openNodeNetwork(directory: string, router: Router, address
     setHostPorts,
     async close() {
       sockets.close()
+      ports.close()
       await setHealthChecks([])
     },
   }

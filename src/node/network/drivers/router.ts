@@ -8,6 +8,8 @@ import { type Destination, hostSockets, relayTcp, relayUdp } from './relay.js'
 export interface Router {
   readonly namespace: string
   readonly gateway: string
+  /** On the host. */
+  readonly apiServers: readonly Address[]
   readonly sockets: NamespaceSockets
   readonly egressProblem: string | undefined
   close(): void
@@ -45,6 +47,7 @@ export async function openRouter(namespace: string, { gateway, ranges, apiServer
   return {
     namespace,
     gateway,
+    apiServers,
     sockets,
     egressProblem: egress.problem,
     close() {

@@ -3,6 +3,7 @@
  * has delegated. The groups of one runtime server are below a directory named after its process, so that leftovers can be found.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { ContainerResources, ContainerStats, Mount } from '../runtime.js'
 import { groupsOf, removeDeadGroups, removeGroup } from './stragglers.js'
@@ -166,8 +167,8 @@ function createGroup(parent: Hierarchy, id: string, resources: ContainerResource
 
 /** Creates the top group of the server whose pid on the host is `owner`. Throws if the hierarchy is not writable. */
 export function createControlGroups(hierarchy: Hierarchy, owner: number): ControlGroups {
-  const top = createChild(hierarchy, groupsOf(owner))
-  return { make: (id, resources) => createGroup(top, id, resources) }
+  // With the default weight, all pods together would compete like one thread on a busy machine.
+  return createGroup(hierarchy, groupsOf(owner), { cpuRequestMillis: availableParallelism() * 1000 })
 }
 
 /** Control groups for a server in the host's PID namespace; undefined where it cannot create any. */

@@ -48,7 +48,7 @@ export interface SandboxEntry {
   readonly id: string
   config: SandboxConfig
   readonly createdAt: number
-  /** Present for pods with pod-level resources. */
+  /** Present for pods that request resources. */
   group?: ContainerGroup | undefined
   ready: boolean
 }

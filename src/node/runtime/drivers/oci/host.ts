@@ -73,9 +73,19 @@ export function prepareHost(given: string, engine: EngineName): Host {
     ...cgroups,
     overlayOptions: findOverlayOptions(join(directory, 'containers', 'trial'), rootless),
     capabilities: BigInt(`0x${/^CapBnd:\s*(\w+)/m.exec(readSelf('status'))?.[1]}`),
-    oomScoreAdj: Number(readSelf('oom_score_adj')),
+    oomScoreAdj: lowerOomScore(),
     mounts,
   }
+}
+
+/** Takes containerd's score, so that Guaranteed pods can have their -997. Returns the score in force. */
+function lowerOomScore(): number {
+  try {
+    writeFileSync('/proc/self/oom_score_adj', '-999')
+  } catch {
+    // It needs CAP_SYS_RESOURCE on the host.
+  }
+  return Number(readSelf('oom_score_adj'))
 }
 
 function mappedIds(file: string): number {
