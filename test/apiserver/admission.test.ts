@@ -90,6 +90,12 @@ t.test('limit ranges give defaults and hold their bounds', async (t) => {
     (await world.must(403, 'POST', pods, podOf('q', small))).message,
     'pods "q" is forbidden: [minimum cpu usage per Container is 50m, but request is 10m, maximum cpu usage per Container is 1, but limit is 2]',
   )
+  const resized = (cpu) => ({
+    metadata,
+    spec: { ...spec, containers: [{ ...spec.containers[0], resources: { requests: { cpu: '100m' }, limits: { cpu } } }] },
+  })
+  t.match((await world.must(403, 'PUT', `${pods}/${metadata.name}/resize`, resized('2'))).message, /maximum cpu usage/, 'on resize too')
+  await world.must(200, 'PUT', `${pods}/${metadata.name}/resize`, resized('1'))
 })
 
 t.test('a quota is never overdrawn, by however many at once', async (t) => {
