@@ -8,7 +8,12 @@
  */
 export { CodedError } from './base/errors.js'
 export type { LogRecord } from './base/log.js'
+export type { Fault, FaultType } from './chaos/catalogue.js'
 export type { ClusterMonitor } from './chaos/live-checks.js'
+export type { RunOptions as ChaosRunOptions } from './chaos/nemesis.js'
+export type { Plan } from './chaos/plan.js'
+export type { FaultInput, PlanInput, ProbeInput, StepInput } from './chaos/plan-input.js'
+export type { PodSelector } from './chaos/pods/selector.js'
 export type { ChaosEvent, ChaosResult, Verdict } from './chaos/result.js'
 export type { ActorInfo } from './cluster/actor-info.js'
 export type { ChaosRun, ClusterChaos } from './cluster/chaos.js'

@@ -2,17 +2,19 @@
  * Every kind of fault, in one vocabulary for both stages, and what each one asks of which actor. The union is
  * discriminated on `type`; what a kind means is in faults/, one file a layer.
  */
+
 import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
-import { type FaultLayer, matchesActor } from '../kernel/faults.js'
+import { matchesActor } from '../kernel/faults.js'
 import { type ActorFault, actorFaults, actorOrders } from './faults/actors.js'
 import { type ApiFault, apiFaults, apiOrders } from './faults/api.js'
 import { type ClockFault, clockFaults, clockOrders } from './faults/clock.js'
 import { type DiskFault, diskFaults, diskOrders } from './faults/disk.js'
 import { type MessageFault, messageFaults, messageOrders } from './faults/message.js'
+import { type NodeFault, type PodFault, podFaults } from './faults/pods.js'
 import type { FaultKind, Order, Pick, StageActor, Within } from './vocabulary.js'
 
-export type Fault = ActorFault | MessageFault | ApiFault | DiskFault | ClockFault
+export type Fault = ActorFault | MessageFault | ApiFault | DiskFault | ClockFault | PodFault | NodeFault
 export type FaultType = Fault['type']
 
 /** All kinds, layer by layer. */
@@ -22,6 +24,7 @@ export const catalogue: Readonly<Record<FaultType, FaultKind>> = {
   ...apiFaults,
   ...diskFaults,
   ...clockFaults,
+  ...podFaults,
 }
 
 export const faultTypes = Object.keys(catalogue) as readonly FaultType[]
@@ -78,7 +81,7 @@ export function ordersOf(fault: Fault, id: string, actors: readonly StageActor[]
   }
 }
 
-export function layerOf({ type }: { readonly type: FaultType }): FaultLayer {
+export function layerOf({ type }: { readonly type: FaultType }): FaultKind['layer'] {
   return catalogue[type].layer
 }
 

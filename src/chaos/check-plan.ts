@@ -2,10 +2,12 @@
  * A plan held against the stage it is to run on, before anything begins: what the stage cannot do, who is not there, and
  * which of its faults are outside what the system promises.
  */
-import { matchesActor } from '../kernel/faults.js'
+
+import { matchesActor, matchesGlob } from '../kernel/faults.js'
 import { actorGlobs, catalogue, type Fault, withinOf } from './catalogue.js'
 import type { Plan } from './plan.js'
 import { refusePlan, show } from './plan-reader.js'
+import { nodeNames } from './pods/inject.js'
 import type { StageActor, StageName } from './vocabulary.js'
 
 export interface Judgement {
@@ -20,7 +22,7 @@ export function checkPlan(plan: Plan, stage: StageName, actors: readonly StageAc
   if (plan.stage !== 'any' && plan.stage !== stage) refusePlan('stage', `is ${show(plan.stage)}, but the execution mode is ${show(stage)}`)
   for (const [i, step] of plan.steps.entries()) {
     const path = `steps[${i}]`
-    checkFault(step.fault, stage, actors, `${path}.fault`)
+    checkFault(step.fault, stage, actors, `${path}.fault`, step.sample !== undefined)
     if (step.when?.type === 'actor') mustMean(step.when.actors, actors, `${path}.when.actors`)
     if (step.when?.type === 'requests') mustSend(step.when.requests.actor, actors, `${path}.when.requests.actor`)
   }
@@ -37,11 +39,14 @@ export function checkPlan(plan: Plan, stage: StageName, actors: readonly StageAc
 }
 
 /** The same for one fault. */
-export function checkFault(fault: Fault, stage: StageName, actors: readonly StageActor[], path = 'fault'): void {
+export function checkFault(fault: Fault, stage: StageName, actors: readonly StageActor[], path = 'fault', isSampled = false): void {
   const kind = catalogue[fault.type]
   if (!kind.stages.includes(stage))
     refusePlan(path, `has type ${fault.type}, which mode ${show(stage)} does not support; supported modes: ${kind.stages.join(', ')}`)
   for (const { parameter, globs } of actorGlobs(fault)) mustMean(globs, actors, `${path}.${parameter}`)
+  for (const glob of 'nodes' in fault ? fault.nodes : [])
+    if (!nodeNames(actors).some((node) => matchesGlob(glob, node)))
+      refusePlan(`${path}.nodes`, `contains ${show(glob)}, which matches no node; available nodes: ${nodeNames(actors).join(', ')}`)
   if ('requests' in fault) {
     mustSend(fault.requests.actor, actors, `${path}.requests.actor`)
     mustMean(['apiserver'], actors, path)
@@ -60,7 +65,7 @@ export function checkFault(fault: Fault, stage: StageName, actors: readonly Stag
     !actors.some((actor) => actor.role === 'store-replica' && matchesActor(fault.actors, actor))
   )
     refusePlan(`${path}.pick`, 'is "leader", but no store replica matches')
-  if (fault.type === 'partition') {
+  if (fault.type === 'partition' && !isSampled) {
     const both = actors.find(
       (actor) => matchesActor(fault.a, actor) && matchesActor(fault.b, actor) && !fault.b.includes('*') && !fault.a.includes('*'),
     )

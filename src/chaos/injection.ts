@@ -1,12 +1,14 @@
 /** One fault in force on a stage: who was told what, how often it acted, and how it ends. */
+
 import type { Random } from '../base/random.js'
 import { chooseActors, type Fault, ordersOf } from './catalogue.js'
+import { applyToTargets } from './pods/inject.js'
 import type { Stage } from './stage.js'
 
 export interface Injection {
   readonly id: string
   readonly fault: Fault
-  /** The actors it is in force on, or that it was done to. */
+  /** What it affects: actors, nodes, or pods as `namespace/name`. */
   readonly actors: readonly string[]
   /** How often it has acted, as far as is known. */
   hits(): number
@@ -22,8 +24,17 @@ export interface InjectOptions {
   readonly onHit?: (count: number) => void
 }
 
-/** Puts a fault in force, or does it. Resolves when it acts. The plan has been checked. */
-export async function inject(stage: Stage, fault: Fault, { id, random, signal, onHit }: InjectOptions): Promise<Injection> {
+/** Resolves when the fault is active. The plan has been checked. */
+export async function inject(stage: Stage, fault: Fault, options: InjectOptions): Promise<Injection> {
+  if (!('mode' in fault)) return injectIntoActors(stage, fault, options)
+  const { id, random, onHit } = options
+  const { targets, undo } = await applyToTargets(stage, fault, id, random)
+  if (targets.length > 0) onHit?.(targets.length)
+  let healed: Promise<number> | undefined
+  return { id, fault, actors: targets, hits: () => targets.length, heal: () => (healed ??= undo().then(() => targets.length)) }
+}
+
+async function injectIntoActors(stage: Stage, fault: Fault, { id, random, signal, onHit }: InjectOptions): Promise<Injection> {
   const actors = stage.actors()
   const leader = 'pick' in fault && fault.pick === 'leader' ? await stage.leader() : undefined
   const chosen = 'actors' in fault ? chooseActors(fault, actors, { random, leader }) : []

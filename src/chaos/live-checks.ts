@@ -10,6 +10,8 @@ import { registryEvents, registryWatch } from './invariants/registry-events.js'
 import type { Violation } from './invariants/violation.js'
 import { workloadLabel } from './workload.js'
 
+export type StoreReader = Pick<StoreClient, 'range' | 'watch'>
+
 export interface ClusterMonitor {
   /** What was wrong at the start. The other results leave it out, unless it has recovered or worsened since. */
   readonly preexisting: readonly Violation[]
@@ -35,7 +37,7 @@ const recoveredAfterMs = 3_000
 
 const keyOf = ({ invariant, objects }: Pick<Violation, 'invariant' | 'objects'>): string => `${invariant} ${objects.join(', ')}`
 
-export async function monitorCluster(store: StoreClient, clock: Clock, signal: AbortSignal): Promise<ClusterMonitor> {
+export async function monitorCluster(store: StoreReader, clock: Clock, signal: AbortSignal): Promise<ClusterMonitor> {
   const { revision, items } = await store.range(registry)
   const created = [...items].sort((a, b) => a.createRevision - b.createRevision)
   return new LiveMonitor(store, clock, signal, {
@@ -47,7 +49,7 @@ export async function monitorCluster(store: StoreClient, clock: Clock, signal: A
 class LiveMonitor implements ClusterMonitor {
   readonly preexisting: readonly Violation[]
   readonly unchecked = new Set<string>()
-  readonly #store: StoreClient
+  readonly #store: StoreReader
   readonly #clock: Clock
   readonly #began: number
   readonly #monitor = createMonitor()
@@ -60,7 +62,7 @@ class LiveMonitor implements ClusterMonitor {
   #revision = 0
   #failure: unknown
 
-  constructor(store: StoreClient, clock: Clock, clusterStopped: AbortSignal, snapshot: WatchItem) {
+  constructor(store: StoreReader, clock: Clock, clusterStopped: AbortSignal, snapshot: WatchItem) {
     this.#store = store
     this.#clock = clock
     this.#began = clock.monotonic()

@@ -17,7 +17,9 @@ import { type Injection, inject } from './injection.js'
 import type { Plan, Probe, ProbePhase, Step } from './plan.js'
 import { look } from './probes.js'
 import { RecoveryCheck } from './recovery.js'
+import { resolvePlan, sampleActors } from './resolve-plan.js'
 import type { ChaosEvent, ChaosResult, ProbeResult, Recovery, StepResult, Verdict } from './result.js'
+import { roundStarts, type StepSchedule } from './schedule.js'
 import { shortfallOf } from './shortfall.js'
 import type { Stage, StageEvent } from './stage.js'
 import { startWorkload, type Workload, type WorkloadOptions, type WorkloadResult } from './workload.js'
@@ -35,7 +37,8 @@ export interface RunOptions {
 }
 
 /** Carries the plan out. Rejects, before anything starts, with code 'InvalidPlan' for one that this stage cannot carry out. */
-export async function runPlan(stage: Stage, plan: Plan, options: RunOptions = {}): Promise<ChaosResult> {
+export async function runPlan(stage: Stage, given: Plan, options: RunOptions = {}): Promise<ChaosResult> {
+  const plan = await resolvePlan(stage, given)
   const judgement = checkPlan(plan, stage.name, stage.actors())
   return new Run(stage, plan, judgement, options).play()
 }
@@ -116,7 +119,11 @@ class Run {
       ...(workload ? { workload } : {}),
       verdict,
       preexisting: this.#recovery.preexisting,
-      warnings: [...this.#plan.steps.flatMap((step) => shortfallOf(step, this.#steps.get(step.name) ?? [])), ...this.#recovery.warnings()],
+      warnings: [
+        ...new Set(this.#plan.steps.flatMap(({ warnings = [] }) => warnings)),
+        ...this.#plan.steps.flatMap((step) => shortfallOf(step, this.#steps.get(step.name) ?? [])),
+        ...this.#recovery.warnings(),
+      ],
     }
   }
 
@@ -134,9 +141,10 @@ class Run {
     const workload =
       wanted === false ? undefined : startWorkload({ clock, transports: https ? [transport, https] : [transport] }, run, wanted)
     this.#tell({ type: 'phase', phase: 'during' })
+    const startedAt = clock.now()
     for (const step of this.#plan.steps) {
       this.#steps.set(step.name, [])
-      this.#flow(step.when ? this.#onTrigger(step) : this.#byTime(step))
+      this.#flow(step.when ? this.#onTrigger(step) : step.schedule ? this.#bySchedule(step, step.schedule, startedAt) : this.#byTime(step))
     }
     for (const probe of this.#plan.probes) if (probe.phases.includes('during')) this.#flow(this.#keepLooking(probe))
     await this.#rest(this.#plan.durationMs)
@@ -211,6 +219,18 @@ class Run {
     }
   }
 
+  async #bySchedule(step: Step, schedule: StepSchedule, startedAt: number): Promise<void> {
+    const { offsetMs = 0, untilMs = this.#plan.durationMs, exclusiveMs } = schedule
+    const end = startedAt + untilMs
+    for (const start of roundStarts(schedule, startedAt + step.atMs, end - offsetMs)) {
+      await this.#rest(Math.max(0, start + offsetMs - this.#stage.clock.now()))
+      if (this.#ended) return
+      const round = this.#once({ ...step, forMs: Math.min(step.forMs ?? untilMs, end - start - offsetMs) })
+      if (exclusiveMs) await round
+      else this.#flow(round)
+    }
+  }
+
   /** Waits for the step's trigger, `times` over. */
   async #onTrigger(step: Step): Promise<void> {
     const { when } = step
@@ -260,11 +280,16 @@ class Run {
       acted = true
     }
     const { signal } = this.#over
-    const injection = await inject(this.#stage, step.fault, { id, random: this.#random.fork(id), signal, onHit })
-    this.#tell({ type: 'injected', step: step.name, id, fault: step.fault, actors: injection.actors })
+    const random = this.#random.fork(id)
+    const fault = sampleActors(step, this.#stage.actors(), random)
+    const began = this.#now()
+    const injection = await inject(this.#stage, fault, { id, random, signal, onHit })
+    this.#tell({ type: 'injected', step: step.name, id, fault, actors: injection.actors })
     this.#live.set(id, { injection, step })
     if (!catalogue[step.fault.type].lasts) return this.#heal(id)
-    await this.#rest(step.forMs ?? Number.POSITIVE_INFINITY)
+    // A pod fault takes a while to apply, and must still end when the next step of a Workflow starts.
+    const spentMs = 'selector' in fault ? this.#now() - began : 0
+    await this.#rest(Math.max(0, (step.forMs ?? Number.POSITIVE_INFINITY) - spentMs))
     await this.#heal(id)
   }
 

@@ -5,12 +5,13 @@
  */
 import { parseYamlDocuments, YamlError } from '../api/codec/yaml.js'
 import { CodedError } from '../base/errors.js'
-import { catalogue, type Fault, type FaultType, faultTypes, isFaultType } from './catalogue.js'
+import { actorGlobs, catalogue, type Fault } from './catalogue.js'
 import { isChaosMesh, planOfChaosMesh } from './chaos-mesh.js'
-import { errorCodes, type RequestSelector } from './faults/api.js'
+import { parseFault, parseRequests } from './parse-fault.js'
 import type { Check, Plan, Probe, Step, Trigger } from './plan.js'
 import { PlanReader, refusePlan, show } from './plan-reader.js'
-import type { Parameter, Pick } from './vocabulary.js'
+import { parsePodNames, parseSample } from './pods/selector.js'
+import { parseStepSchedule } from './schedule.js'
 
 const dayMs = 86_400_000
 const notOverADay = { min: 0, max: dayMs }
@@ -35,7 +36,7 @@ export function parsePlanText(text: string): Plan {
 
 /** The plan that an object describes. Throws code 'InvalidPlan', details {path}. */
 export function parsePlan(value: unknown): Plan {
-  const reader = new PlanReader(value, '')
+  const reader = new PlanReader(isChaosMesh(value) ? planOfChaosMesh([value]) : value, '')
   const plan: Plan = {
     name: reader.text('name'),
     stage: reader.choice('stage', ['threads', 'sim', 'any'], 'any'),
@@ -63,11 +64,13 @@ function checkTimes(step: Step, { durationMs }: Plan, path: string): void {
   if (step.forMs !== undefined && !lasts) refusePlan(`${path}.for`, `is not allowed: ${step.fault.type} is a one-time fault`)
   if (step.times !== undefined && step.everyMs === undefined && step.when === undefined)
     refusePlan(`${path}.times`, 'requires "every" or "when"')
+  if (step.schedule && (step.when || step.everyMs !== undefined))
+    refusePlan(`${path}.schedule`, 'cannot be combined with "every" or "when"')
   if (step.when && step.everyMs !== undefined) refusePlan(`${path}.every`, 'cannot be combined with "when"')
   if (step.everyMs !== undefined && lasts && (step.forMs === undefined || step.forMs >= step.everyMs))
     refusePlan(`${path}.for`, `must be shorter than "every" (${step.everyMs} ms), so that injections do not overlap`)
   if (step.atMs >= durationMs) refusePlan(`${path}.at`, `is ${step.atMs} ms, but the plan ends at ${durationMs} ms`)
-  if (step.fault.type === 'partition') {
+  if (step.fault.type === 'partition' && !step.sample && !step.ifPods?.step) {
     const { a, b } = step.fault
     const same = a.find((glob) => b.includes(glob))
     if (same !== undefined) refusePlan(`${path}.fault`, `puts ${show(same)} on both sides of a partition`)
@@ -95,6 +98,10 @@ function parseStep(value: unknown, i: number): Step {
     ...(everyMs === undefined ? {} : { everyMs }),
     ...(reader.has('times') ? { times: reader.integer('times', { min: 1, max: 10_000 }) } : {}),
     ...(reader.has('when') ? { when: parseTrigger(reader.object('when')) } : {}),
+    ...(reader.has('schedule') ? { schedule: parseStepSchedule(reader.object('schedule')) } : {}),
+    ...(reader.has('sample') ? { sample: parseSamples(reader.object('sample'), fault) } : {}),
+    ...(reader.has('ifPods') ? { ifPods: parseIfPods(reader.object('ifPods'), i) } : {}),
+    ...(reader.has('warnings') ? { warnings: reader.texts('warnings') } : {}),
   }
   reader.take('times')
   reader.take('when')
@@ -102,69 +109,22 @@ function parseStep(value: unknown, i: number): Step {
   return step
 }
 
-/** A fault of a plan, or of one injection. Throws code 'InvalidPlan'. */
-export function parseFault(value: unknown, path = 'fault'): Fault {
-  if (value === undefined) refusePlan(path, 'is missing')
-  const reader = new PlanReader(value, path)
-  const type: unknown = reader.take('type')
-  if (!isFaultType(type)) refusePlan(reader.at('type'), `is ${show(type)}, but must be one of ${faultTypes.join(', ')}`)
-  const fault: Record<string, unknown> = { type }
-  for (const [name, parameter] of Object.entries(catalogue[type as FaultType].parameters)) {
-    if (!reader.has(name) && !parameter.required) {
-      reader.take(name)
-      if (parameter.default !== undefined) fault[name] = parameter.default
-    } else fault[name] = parseParameter(reader, name, parameter)
-  }
+function parseSamples(reader: PlanReader, fault: Fault): NonNullable<Step['sample']> {
+  const sampled = actorGlobs(fault).filter(({ parameter }) => reader.has(parameter))
+  const samples = Object.fromEntries(sampled.map(({ parameter }) => [parameter, parseSample(reader.object(parameter))]))
   reader.end()
-  return fault as unknown as Fault
+  return samples
 }
 
-function parseParameter(reader: PlanReader, name: string, parameter: Parameter): unknown {
-  switch (parameter.type) {
-    case 'actors':
-      return reader.texts(name)
-    case 'requests':
-      return parseRequests(reader.object(name))
-    case 'pick':
-      return parsePick(reader, name)
-    case 'duration':
-      return reader.duration(name, parameter)
-    case 'integer':
-      return reader.integer(name, parameter)
-    case 'number':
-    case 'probability':
-      return reader.number(name, parameter)
-    case 'choice': {
-      const found = reader.choice(name, parameter.choices ?? [])
-      return name === 'code' ? errorCodes.find((code) => String(code) === found) : found
-    }
-    case 'choices':
-      return reader.choices(name, parameter.choices ?? [])
-    case 'text':
-      return reader.text(name)
+function parseIfPods(reader: PlanReader, i: number): NonNullable<Step['ifPods']> {
+  const names = parsePodNames(reader.object('names'))
+  return {
+    names,
+    ...reader.optional<{ step: Step; refusal: string }>({
+      step: (name) => parseStep(reader.take(name), i),
+      refusal: (name) => reader.text(name),
+    }),
   }
-}
-
-function parsePick(reader: PlanReader, name: string): Pick {
-  const value = reader.take(name)
-  if (value === 'all' || value === 'one' || value === 'leader') return value
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 1) return value
-  return refusePlan(reader.at(name), `is ${show(value)}, but must be all, one, leader or a number of at least 1`)
-}
-
-const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection', 'connect', 'read', 'write', '*']
-const selectorFields = ['actor', 'user', 'userAgent', 'resource', 'subresource', 'namespace', 'name'] as const
-
-export function parseRequests(reader: PlanReader): RequestSelector {
-  const selector: Record<string, readonly string[]> = {}
-  for (const field of selectorFields) {
-    if (reader.has(field)) selector[field] = reader.texts(field)
-    else reader.take(field)
-  }
-  if (reader.has('verb')) selector['verb'] = reader.choices('verb', verbs)
-  else reader.take('verb')
-  reader.end()
-  return selector
 }
 
 function parseTrigger(reader: PlanReader): Trigger {

@@ -20,6 +20,7 @@ export class PlanReader {
   readonly path: string
   readonly #fields: Readonly<Record<string, unknown>>
   readonly #asked = new Set<string>()
+  readonly #children = new Map<string, PlanReader>()
 
   constructor(value: unknown, path: string) {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) refusePlan(path, `is ${show(value)}, but must be an object`)
@@ -117,7 +118,36 @@ export class PlanReader {
 
   object(name: string): PlanReader {
     const value = this.take(name)
-    return value === undefined ? refusePlan(this.at(name), 'is missing') : new PlanReader(value, this.at(name))
+    if (value === undefined) refusePlan(this.at(name), 'is missing')
+    const child = this.#children.get(name) ?? new PlanReader(value, this.at(name))
+    this.#children.set(name, child)
+    return child
+  }
+
+  names(): string[] {
+    return Object.keys(this.#fields)
+  }
+
+  /** A shallow copy of the raw object. */
+  fields(): Record<string, unknown> {
+    return { ...this.#fields }
+  }
+
+  stringMap(name: string): Record<string, string> {
+    const map = this.object(name)
+    return Object.fromEntries(map.names().map((key) => [key, map.take(key) === '' ? '' : map.text(key)]))
+  }
+
+  /** Parses those of the remaining fields that are present, and then calls end(). */
+  optional<T extends object>(parsers: { readonly [Name in keyof T]: (name: string) => T[Name] }): Partial<T> {
+    const present = Object.entries<(name: string) => unknown>(parsers).filter(([name]) => this.take(name) !== undefined)
+    this.end()
+    return Object.fromEntries(present.map(([name, parse]) => [name, parse(name)])) as Partial<T>
+  }
+
+  /** The paths of the fields that have not been read, at any depth. */
+  unread(): string[] {
+    return this.names().flatMap((name) => (this.#asked.has(name) ? (this.#children.get(name)?.unread() ?? []) : [this.at(name)]))
   }
 
   /** Refuses what nobody asked for. */

@@ -3,8 +3,11 @@
  * and readable as JSON both ways. All durations are milliseconds. parse-plan.ts makes one of what a user wrote,
  * check-plan.ts holds it against a stage, nemesis.ts carries it out.
  */
+
 import type { Fault } from './catalogue.js'
 import type { RequestSelector } from './faults/api.js'
+import type { PodNames, Sample } from './pods/selector.js'
+import type { StepSchedule } from './schedule.js'
 import type { StageName } from './vocabulary.js'
 
 export interface Plan {
@@ -35,6 +38,13 @@ export interface Step {
   readonly times?: number
   /** Not by time but when this has happened. */
   readonly when?: Trigger
+  readonly schedule?: StepSchedule
+  /** From Chaos Mesh modes: how many actors of a fault parameter each injection affects. */
+  readonly sample?: Readonly<Record<string, Sample>>
+  /** From Chaos Mesh's `selector.pods`: if one of these pods exists, this step is replaced by `step`, refused, or else dropped. */
+  readonly ifPods?: { readonly names: PodNames; readonly step?: Step; readonly refusal?: string }
+  /** Fields of the Chaos Mesh resource that have no effect. */
+  readonly warnings?: readonly string[]
 }
 
 export type Trigger =
@@ -89,5 +99,5 @@ export function formatPlan(plan: Plan): string {
 
 /** One line: what the plan does. */
 export function summarize({ name, steps, durationMs, seed }: Plan): string {
-  return `${name}: ${steps.map(({ fault }) => fault.type).join(', ') || 'no faults'} in ${durationMs} ms, seed ${seed}`
+  return `${name}: ${steps.map(({ fault, ifPods }) => (ifPods?.step ? `${ifPods.step.fault.type} (or ${fault.type} on actors)` : fault.type)).join(', ') || 'no faults'} in ${durationMs} ms, seed ${seed}`
 }

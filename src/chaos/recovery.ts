@@ -28,6 +28,9 @@ export class RecoveryCheck {
     if (event.type === 'injected') {
       for (const actor of event.actors) this.#faulted.add(actor)
       this.#monitor?.fault(event.id, 'begin')
+      // A forced deletion gives up the at-most-one guarantee by definition.
+      if (event.fault.type === 'pod-kill' && event.fault.gracePeriod === 0)
+        for (const pod of event.actors) this.#monitor?.expect('StatefulSetAtMostOne', `Pod ${pod}`)
     }
     if (event.type === 'healed') this.#monitor?.fault(event.id, 'end')
     if (event.type !== 'actor') return

@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from '../base/clock.js'
+import type { PodEffect } from '../base/pod-effects.js'
 import type { Transport } from '../client/transport.js'
 import type { FaultHost } from '../kernel/host.js'
 import type { ClusterMonitor } from './live-checks.js'
@@ -16,7 +17,19 @@ export interface StageEvent {
   readonly reason?: string
 }
 
+export type Undo = () => Promise<unknown>
+
+/** Access to the nodes of a live cluster. A method resolves with false if there was nothing to act on. */
+export interface NodeControl {
+  readonly runtime: string
+  powerOff(node: string): Promise<Undo | false>
+  killContainers(node: string, ids: readonly string[]): Promise<boolean>
+  /** Needs the oci runtime. */
+  affectPod(uid: string, effect: PodEffect): Promise<Undo | false>
+}
+
 export interface Stage {
+  readonly nodes?: NodeControl
   readonly name: StageName
   readonly clock: Clock
   /** Everybody the cluster has, running or not, in order of the tree. */

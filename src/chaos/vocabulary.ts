@@ -3,7 +3,9 @@
  * bear it, and its parameters with their units. Plans are checked against it, `troupe chaos list-faults` and
  * docs/reference/faults.md show it. The kinds themselves are in faults/, one file a layer; catalogue.ts has them all.
  */
+
 import type { FaultLayer, FaultSpec } from '../kernel/faults.js'
+import type { PlanReader } from './plan-reader.js'
 
 export type StageName = 'threads' | 'sim'
 
@@ -15,7 +17,22 @@ export type Within = 'safe' | 'minority' | 'unsafe'
 
 export interface Parameter {
   /** `actors`: globs of actors' names or roles. `requests`: a selector of API requests. `pick`: how many of those meant. */
-  readonly type: 'actors' | 'requests' | 'pick' | 'duration' | 'integer' | 'number' | 'probability' | 'choice' | 'choices' | 'text'
+  readonly type:
+    | 'actors'
+    | 'requests'
+    | 'pick'
+    | 'duration'
+    | 'integer'
+    | 'number'
+    | 'probability'
+    | 'choice'
+    | 'choices'
+    | 'text'
+    | 'boolean'
+    | 'list'
+    | 'object'
+  /** Replaces the type's parser. */
+  readonly parse?: (reader: PlanReader, name: string) => unknown
   readonly about: string
   /** Absent: it may be left out. */
   readonly required?: boolean
@@ -26,7 +43,7 @@ export interface Parameter {
 }
 
 export interface FaultKind {
-  readonly layer: FaultLayer
+  readonly layer: FaultLayer | 'node'
   readonly about: string
   readonly stages: readonly StageName[]
   readonly within: Within

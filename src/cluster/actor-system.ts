@@ -16,6 +16,7 @@ import { openHealedFile } from './drivers/healed-file.js'
 import { exitCode, httpStatus } from './drivers/probes.js'
 import { entryOf } from './entries.js'
 import { Journal } from './journal.js'
+import { LiveNodes } from './node-control.js'
 import type { ClusterOptions, ClusterSettings } from './options.js'
 import { sparesOf, withPlacement } from './placement.js'
 import type { Prepared } from './surroundings.js'
@@ -34,6 +35,7 @@ export interface ActorSystem {
   readonly traces: TraceFeed
   readonly chaos: ClusterChaos
   readonly journal: Journal
+  readonly nodeControl: LiveNodes
   close(): Promise<void>
 }
 
@@ -82,7 +84,9 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const { caCertificate: ca, adminCertificate: cert, adminKey: key } = surroundings.pki
   const https = createHttpTransport({ server, ca, cert, key })
   const env = { ...process.env, KUBECONFIG: `${surroundings.directory}/kubeconfig` }
+  const nodeControl = new LiveNodes(context, settings.runtime, surroundings.runtimeSocket, signal)
   const stage = createThreadStage({
+    nodes: nodeControl,
     context,
     clock,
     supervisor: () => supervisor,
@@ -110,7 +114,7 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     journal.close()
     isClosed = true
   }
-  return { host, supervisor, context, transport, https, traces, chaos, journal, close }
+  return { host, supervisor, context, transport, https, traces, chaos, journal, nodeControl, close }
 }
 
 /** Closes the host if it fails. */

@@ -9,22 +9,25 @@ import type { Random } from '../base/random.js'
 import { ActiveRuns } from '../chaos/active-runs.js'
 import type { Fault } from '../chaos/catalogue.js'
 import { checkFault } from '../chaos/check-plan.js'
-import { type ClusterMonitor, monitorCluster } from '../chaos/live-checks.js'
+import { type ClusterMonitor, monitorCluster, type StoreReader } from '../chaos/live-checks.js'
 import { Injections, type RunOptions } from '../chaos/nemesis.js'
-import { parseFault, parsePlan, parsePlanText } from '../chaos/parse-plan.js'
+import { parseFault } from '../chaos/parse-fault.js'
+import { parsePlan, parsePlanText } from '../chaos/parse-plan.js'
 import type { Plan } from '../chaos/plan.js'
+import type { FaultInput, PlanInput, Unchecked } from '../chaos/plan-input.js'
+import { checkRuntime } from '../chaos/resolve-plan.js'
 import { type ChaosController, installChaosKinds, startChaosController } from '../chaos/resources/controller.js'
 import { type HealedRecord, storedChaosIds } from '../chaos/resources/healed.js'
 import type { ChaosEvent, ChaosResult } from '../chaos/result.js'
-import type { Stage, StageEvent } from '../chaos/stage.js'
+import type { NodeControl, Stage, StageEvent } from '../chaos/stage.js'
 import type { StageActor } from '../chaos/vocabulary.js'
 import type { Transport } from '../client/transport.js'
 import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
 import type { SupervisionEvent, Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
-import { createStoreClient, type StoreClient } from '../store/client.js'
 import type { StoreProtocol } from '../store/protocol.js'
 import { createEventStream } from './event-stream.js'
+import { createStoreReader } from './store-reader.js'
 
 /** A plan being carried out: its events as they happen, and its result. */
 export interface ChaosRun extends AsyncIterable<ChaosEvent> {
@@ -37,9 +40,9 @@ export interface ClusterChaos {
    * Carries a plan out: an object, or YAML text. Throws code 'InvalidPlan' for one that cannot be read. While it goes on
    * a client writes, unless `workload` is false.
    */
-  run(plan: unknown, options?: RunOptions): ChaosRun
+  run(plan: PlanInput | string | Unchecked, options?: RunOptions): ChaosRun
   /** Puts one fault in force, or does it. Rejects with code 'InvalidPlan'. */
-  inject(fault: unknown): Promise<{ readonly id: string; readonly actors: readonly string[] }>
+  inject(fault: FaultInput | Unchecked): Promise<{ readonly id: string; readonly actors: readonly string[] }>
   /** Ends a fault that was put in force; resolves with how often it acted. Rejects with code 'NoSuchFault'. */
   heal(id: string): Promise<number>
   /**
@@ -60,6 +63,7 @@ export interface ThreadStageOptions {
   readonly context: Context
   readonly clock: Clock
   readonly supervisor: () => Supervisor | undefined
+  readonly nodes: NodeControl
   readonly replicas: readonly string[]
   readonly faults: FaultHost
   readonly transport: Transport
@@ -70,7 +74,7 @@ export interface ThreadStageOptions {
 }
 
 export interface ThreadStage extends Stage {
-  store(): StoreClient
+  readonly store: StoreReader
   monitor(): Promise<ClusterMonitor>
   /** The supervisors' news are handed in here. */
   supervised(event: SupervisionEvent): void
@@ -82,12 +86,12 @@ const statusTimeoutMs = 500
 export function createThreadStage(options: ThreadStageOptions): ThreadStage {
   const { context, clock, supervisor, faults, transport, https, http, command, signal } = options
   const listeners = new Set<(event: StageEvent) => void>()
-  let client: StoreClient | undefined
-  const store = (): StoreClient => (client ??= createStoreClient(context, options.replicas))
+  const store = createStoreReader(context, options.replicas)
   return {
     name: 'threads',
+    nodes: options.nodes,
     store,
-    monitor: () => monitorCluster(store(), clock, signal),
+    monitor: () => monitorCluster(store, clock, signal),
     // A dormant actor has no incarnation.
     responds: async (actor) =>
       supervisor()
@@ -140,7 +144,9 @@ function isRunning(supervisor: Supervisor | undefined, actor: string): boolean {
 
 /** Whether a kill would end something: the actor is starting, running or dormant. */
 export function isAlive(supervisor: Supervisor | undefined, actor: string): boolean {
-  return supervisor?.incarnation(actor) !== undefined || isRunning(supervisor, actor)
+  const holds = (node: TreeNode): boolean =>
+    node.type === 'worker' ? node.name === actor && ['starting', 'running', 'stopping'].includes(node.state) : node.children.some(holds)
+  return supervisor !== undefined && (supervisor.incarnation(actor)?.isReady === true || holds(supervisor.tree()))
 }
 
 /** The tree's workers, as plans know them. */
@@ -181,6 +187,7 @@ export function createClusterChaos(
     },
     async inject(given) {
       const fault: Fault = parseFault(given)
+      checkRuntime(running(), fault, 'fault')
       checkFault(fault, 'threads', running().actors())
       injections ??= new Injections(running(), random)
       const { id, actors } = await injections.add(fault)
@@ -191,7 +198,7 @@ export function createClusterChaos(
       return injections.heal(id)
     },
     async healAll() {
-      const store = running().store()
+      const { store } = running()
       const [, plans, faults = []] = await Promise.all([healed.add(controller?.activeIds() ?? []), runs.cancelAll(), injections?.healAll()])
       // A fault can have hidden newer objects from the controller. With the store down, the known ones must do.
       const [, late] = await Promise.all([healed.add(await storedChaosIds(store).catch(() => [])), runs.cancelAll()])

@@ -6,7 +6,7 @@
  */
 import type { Address } from './address.js'
 
-export type FaultLayer = 'actor' | 'message' | 'api' | 'disk' | 'clock'
+export type FaultLayer = 'actor' | 'message' | 'api' | 'disk' | 'clock' | 'pod'
 
 /** What happens to the actor itself. */
 export type ActorFault =
@@ -49,7 +49,14 @@ export interface PortFault {
   readonly type: string
 }
 
-export type FaultSpec = { readonly id: string } & (ActorFault | MessageFault | ClockFault | PortFault)
+/** On a kubelet: the containers of this pod cannot run. */
+export interface PodFailure {
+  readonly layer: 'pod'
+  readonly type: 'failure'
+  readonly uid: string
+}
+
+export type FaultSpec = { readonly id: string } & (ActorFault | MessageFault | ClockFault | PortFault | PodFailure)
 /** The specs of one layer. */
 export type FaultOf<L extends FaultLayer> = Extract<FaultSpec, { readonly layer: L }>
 

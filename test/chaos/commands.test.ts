@@ -1,4 +1,5 @@
 /** `troupe chaos heal`, `logs` and `events`, as typed. */
+import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import { docExamples } from '../support/doc-examples.js'
 import { noKubectl } from '../support/kubectl.js'
@@ -8,7 +9,7 @@ t.setTimeout(timeout)
 
 t.test('heal works without the API server and outlasts a restart; logs show a crash', { timeout, skip: noKubectl() }, async (t) => {
   const { up, sh } = docExamples(t, 'docs/guides/chaos.md')
-  const start = () => up('troupe up --chaos --runtime sim --nodes 0 --replicas 1 --data-dir data')
+  const start = () => up('troupe up --chaos --runtime sim --nodes 0 --data-dir data')
   const spec = { duration: '1h', workload: false, steps: [{ at: '1s', fault: { type: 'api-error', code: 503, requests: {} } }] }
   await start()
   await sh(
@@ -29,4 +30,22 @@ t.test('heal works without the API server and outlasts a restart; logs show a cr
   t.match((await sh('! troupe logs typo')).stderr, /No actor is named "typo"/)
   await sh('troupe down')
   t.match((await following).stdout, /store-1: ended \(crashed.*\n.*\n +at [\s\S]*store-1: running/)
+})
+
+t.test('a directed search accepts a bound volume, whose claim has another uid in each run', { timeout }, async (t) => {
+  const { dir, sh } = docExamples(t, 'docs/guides/chaos.md')
+  const scenario = `import { resourceType } from 'troupe/sim'
+    const volumes = resourceType('v1', 'persistentvolumes', 'PersistentVolume', false)
+    const claims = resourceType('v1', 'persistentvolumeclaims', 'PersistentVolumeClaim')
+    const [size, common] = [{ storage: '1Gi' }, { storageClassName: 'manual', accessModes: ['ReadWriteOnce'] }]
+    export const scenario = { name: 'bind', cast: 'cluster', nodes: 1, async play({ client, until }) {
+      const create = (type, metadata, spec) => until('created', () =>
+        client.create(type, { apiVersion: 'v1', kind: type.kind, metadata, spec }).then(() => true, (error) => error.status?.reason === 'AlreadyExists'))
+      await create(volumes, { name: 'disk' }, { ...common, capacity: size, hostPath: { path: '/data' } })
+      await until('available', async () => (await client.get(volumes, 'disk')).status?.phase === 'Available')
+      await create(claims, { name: 'data', namespace: 'default' }, { ...common, resources: { requests: size } })
+      await until('bound', async () => (await client.get(volumes, 'disk')).status.phase === 'Bound')
+    } }`
+  writeFileSync(`${dir}/bind.mjs`, scenario)
+  t.match((await sh('troupe sim --scenario-file bind.mjs --strategy directed --points 6 2>&1')).stdout, /passed/)
 })

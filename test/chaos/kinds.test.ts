@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import t, { type Test } from 'tap'
-import { catalogue, type FaultType, faultTypes } from '../../src/chaos/catalogue.js'
+import { faultTypes as allTypes, catalogue, type FaultType } from '../../src/chaos/catalogue.js'
 import type { Cluster } from '../../src/index.js'
 import { type Answer, type Api, apiOf, startCluster, until } from '../support/cluster.js'
 
@@ -301,6 +301,8 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
 }
 
 /** Damage on purpose comes last: who has it does not come back. */
+/** Pod and node faults are in pods.test.ts and oci-cases.ts. */
+const faultTypes = allTypes.filter((type) => !['pod', 'node'].includes(catalogue[type].layer))
 const lastKinds: readonly FaultType[] = ['disk-bit-flip', 'disk-misdirected-write']
 
 t.test('every kind, on live threads', async (t) => {

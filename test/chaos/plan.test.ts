@@ -236,8 +236,8 @@ spec:
     refusal(() => parsePlanText(`{apiVersion: chaos-mesh.org/v1alpha1, kind: ${kind}, spec: ${spec}}`))
   t.equal(mesh('KernelChaos', '{}'), 'kind is "KernelChaos", which is not supported')
   t.equal(
-    mesh('PodChaos', '{action: pod-kill, mode: all, selector: {}}'),
-    'documents[0].spec.selector selects no actors: use pods, or the labels troupe.dev/actor and troupe.dev/role',
+    mesh('TimeChaos', '{timeOffset: 1s, mode: all, selector: {}}'),
+    'kind is "TimeChaos", which is not supported for pods; it can only select actors',
   )
 })
 

@@ -1,10 +1,10 @@
 /** CronJobs and times to live: the schedule's arithmetic as tables, then what conformance does not ask of the controllers. */
 import t from 'tap'
+import { parseSchedule } from '../../src/api/meta/cron.js'
 import type { CronJob } from '../../src/api/types/batch-v1.js'
 import { cronJobs, events, jobs } from '../../src/client/resources.js'
 import { formatTime } from '../../src/client/time.js'
 import { dueStart, nextStartMs } from '../../src/controllers/cronjob/due.js'
-import { parseSchedule } from '../../src/controllers/cronjob/schedule.js'
 import { zonedTime } from '../../src/controllers/cronjob/zoned-time.js'
 import { playWorkload } from '../support/workload-world.js'
 

@@ -9,6 +9,7 @@
  * It has no actor of its own: what carries faults out is the stage, and that is beside all actors. It runs where the stage
  * is, as the cluster's administrator.
  */
+
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import { sleep } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -21,6 +22,7 @@ import { createWorkQueue, type WorkQueue } from '../../client/workqueue.js'
 import type { Context } from '../../kernel/context.js'
 import type { ActiveRuns } from '../active-runs.js'
 import { checkPlan } from '../check-plan.js'
+import { resolvePlan } from '../resolve-plan.js'
 import type { ChaosResult } from '../result.js'
 import type { Stage } from '../stage.js'
 import { chaosDefinitions, chaosKinds, chaosVersion } from './definitions.js'
@@ -185,9 +187,10 @@ class Controller {
     let meant: ReturnType<typeof planOf>
     try {
       meant = planOf(object)
+      meant = { ...meant, plan: await resolvePlan(stage, meant.plan) }
       checkPlan(meant.plan, stage.name, stage.actors())
     } catch (error) {
-      if (!(error instanceof CodedError)) throw error
+      if (!(error instanceof CodedError) || error.code !== 'InvalidPlan') throw error
       events.event(object, 'Warning', 'InvalidSpec', error.message)
       return this.#tell(object, resource, refusedStatus(error.message))
     }
@@ -197,7 +200,10 @@ class Controller {
       await this.#patch(object, resource, { finalizers: [...finalizers, chaosFinalizer] })
       return
     }
+    // It can have been healed while its pods were looked up.
+    if (this.#parts.healed.has(healedId(object))) return queue.add(key)
     const { plan, writes } = meant
+    for (const warning of plan.steps.flatMap(({ warnings = [] }) => warnings)) events.event(object, 'Warning', 'UnusedField', warning)
     const run: Run = {
       uid: object.metadata.uid ?? '',
       generation: object.metadata.generation ?? 0,
@@ -212,7 +218,7 @@ class Controller {
       onEvent: (event) => {
         run.progress.take(event)
         if (event.type === 'injected')
-          events.event(object, 'Normal', 'Applied', `${event.fault.type} on ${event.actors.join(', ') || 'no actors'}`)
+          events.event(object, 'Normal', 'Applied', `${event.fault.type} on ${event.actors.join(', ') || 'nothing'}`)
         if (event.type === 'injected' || event.type === 'healed' || event.type === 'phase') queue.add(key)
       },
     })
@@ -220,7 +226,10 @@ class Controller {
       .then(
         (result) => {
           run.result = result
-          if (!isPaused(object)) events.event(object, 'Normal', 'Recovered', 'All faults are healed')
+          const failure = result.verdict.reasons.find((reason) => reason.startsWith('Cannot inject'))
+          if (failure && object.kind !== 'ChaosPlan') run.problem = failure
+          if (failure) events.event(object, 'Warning', 'Failed', failure)
+          else if (!isPaused(object)) events.event(object, 'Normal', 'Recovered', 'All faults are healed')
         },
         (error: unknown) => {
           run.problem = messageOf(error)

@@ -54,8 +54,9 @@ export const chaosKinds: readonly ChaosKind[] = [
   ),
   mesh('IOChaos', [], specOf({ ...targeted, action: choice('latency', 'fault', 'attrOverride', 'mistake') }, ['action', ...needsTarget])),
   mesh('TimeChaos', [], specOf({ ...targeted, timeOffset: text }, ['timeOffset', ...needsTarget])),
-  mesh('StressChaos', [], specOf({ ...targeted, stressors: free }, ['stressors', ...needsTarget])),
-  // Requests are the API server's, whoever is selected: the selector may be left out.
+  mesh('StressChaos', [], specOf({ ...targeted, stressors: free }, needsTarget)),
+  mesh('DNSChaos', [], specOf({ ...targeted, action: choice('error', 'random') }, ['action', ...needsTarget])),
+  // Without a selector, it targets the API server.
   mesh('HTTPChaos', [], specOf({ ...targeted, target: choice('Request', 'Response') }, ['target'])),
   mesh('Schedule', [], specOf({ schedule: text, type: text }, ['schedule', 'type'])),
   mesh('Workflow', ['wf'], specOf({ entry: text, templates: { type: 'array', items: free } }, ['entry', 'templates'])),

@@ -26,7 +26,7 @@ export interface ChaosCondition {
 
 /** One actor that a fault of the object is, or was, in force on. */
 export interface ChaosRecord {
-  /** The actor's name. */
+  /** An actor's name, or a pod's `namespace/name`. */
   id: string
   selectorKey: string
   phase: 'Injected' | 'Not Injected'
@@ -68,7 +68,10 @@ export function planOf(object: ChaosObject): { readonly plan: Plan; readonly wri
     const { workload = true, ...rest } = (spec ?? {}) as { workload?: unknown }
     return { plan: parsePlan({ seed, ...rest, name }), writes: workload !== false }
   }
-  const meant = planOfChaosMesh([{ apiVersion, kind, metadata: { name: metadata.name }, spec: spec ?? {} }], { openEndMs }) as object
+  const meant = planOfChaosMesh(
+    [{ apiVersion, kind, metadata: { name: metadata.name, namespace: metadata.namespace }, spec: spec ?? {} }],
+    { openEndMs },
+  ) as object
   return { plan: parsePlan({ ...meant, name, seed }), writes: false }
 }
 
@@ -92,6 +95,7 @@ export class Progress {
       case 'injected':
         this.#begun.add(event.step)
         if (event.actors.length === 0) this.#missed = event.step
+        else if (this.#missed === event.step) this.#missed = ''
         this.#open.set(event.id, event.actors)
         for (const actor of event.actors) {
           const record = this.#record(actor)
@@ -131,7 +135,7 @@ export class Progress {
     const lasting = this.#plan.steps.some(({ fault }) => catalogue[fault.type].lasts)
     const all = this.#begun.size === this.#plan.steps.length && this.#missed === ''
     const over = result !== undefined || this.healed
-    const nobody = this.#missed === '' ? {} : { reason: 'NobodySelected', message: `${this.#missed}: no actor matched at injection time` }
+    const nobody = this.#missed === '' ? {} : { reason: 'NobodySelected', message: `${this.#missed}: nothing matched at injection time` }
     return {
       conditions: [
         { type: 'Selected', status: this.#missed === '' ? 'True' : 'False', ...nobody },

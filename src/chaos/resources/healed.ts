@@ -1,7 +1,7 @@
 /** Remembers which chaos objects were healed by hand. The record is kept outside the API, which a fault may have made unreachable. */
 import type { ApiObject } from '../../client/resources.js'
-import type { StoreClient } from '../../store/client.js'
 import { registryEvents } from '../invariants/registry-events.js'
+import type { StoreReader } from '../live-checks.js'
 import { meshGroup, planGroup } from './definitions.js'
 import { isPaused } from './experiment.js'
 
@@ -15,7 +15,7 @@ export interface HealedRecord {
 export const healedId = ({ metadata }: Pick<ApiObject, 'metadata'>): string => `${metadata.uid}/${metadata.generation ?? 0}`
 
 /** Includes the objects that the controller has not seen yet. */
-export async function storedChaosIds(store: StoreClient): Promise<string[]> {
+export async function storedChaosIds(store: StoreReader): Promise<string[]> {
   const prefixes = [`/registry/${meshGroup}`, `/registry/${planGroup}/chaosplans`]
   const ranges = await Promise.all(
     prefixes.map((prefix) => store.range({ key: `${prefix}/`, end: `${prefix}0`, serializable: true }, { timeoutMs: 3_000 })),

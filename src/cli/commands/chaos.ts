@@ -51,6 +51,7 @@ function unwritable(path: string): (error: unknown) => never {
 /** Reads a plan and says what is wrong with it; what only a cluster can tell (who is there) is told when it runs. */
 export async function validate({ json = false, seed }: Pick<ChaosOptions, 'json' | 'seed'>, path: string): Promise<number> {
   const plan = await readPlan(path, seed)
+  for (const warning of new Set(plan.steps.flatMap(({ warnings = [] }) => warnings))) process.stderr.write(`Warning: ${warning}\n`)
   process.stdout.write(`${json ? formatPlan(plan) : summarize(plan)}\n`)
   return exitCodes.ok
 }
@@ -173,7 +174,7 @@ function tell(event: ChaosEvent): void {
 function wordsOf(event: ChaosEvent): string | undefined {
   switch (event.type) {
     case 'injected':
-      return `${event.step}: ${describeFault(event.fault)} → ${event.actors.join(', ') || 'no actors'}`
+      return `${event.step}: ${describeFault(event.fault)} → ${event.actors.join(', ') || 'nothing matched'}`
     case 'healed':
       return event.hits > 0 ? `${event.step}: finished, hits: ${event.hits}` : `${event.step}: finished without taking effect`
     case 'actor':

@@ -35,6 +35,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
 
   const atStart = { timeoutMs: cluster.startTimeoutMs }
   await pool.resume()
+  cluster.nodeControl.usePool(pool)
   await apply(manifests, atStart)
   await connection.call('save the initial checkpoint', atStart, async (signal) => {
     if (manifests.length > 0) await settled(signal)

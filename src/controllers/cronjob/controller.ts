@@ -2,6 +2,8 @@
  * The CronJob controller (pkg/controller/cronjob): a Job at each time of the schedule. A Job's name holds its minute, so that no
  * start is made twice, whatever is lost in between.
  */
+
+import { parseSchedule, type Schedule } from '../../api/meta/cron.js'
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { CronJob, CronJobStatus, Job } from '../../api/types/batch-v1.js'
 import type { ObjectReference } from '../../api/types/core-v1.js'
@@ -18,7 +20,6 @@ import { createDependent, deleteDependent } from '../framework/dependents.js'
 import { finishedCondition } from '../framework/jobs.js'
 import { controllerOf, controllerReference } from '../framework/ownership.js'
 import { dueStart, nextStartMs } from './due.js'
-import { parseSchedule, type Schedule } from './schedule.js'
 import { zonedTime } from './zoned-time.js'
 
 interface Caches {

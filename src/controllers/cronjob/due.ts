@@ -1,7 +1,8 @@
 /** When a CronJob's next Job is due (pkg/controller/cronjob/utils.go). All times are milliseconds since the epoch. */
+
+import type { Schedule } from '../../api/meta/cron.js'
 import type { CronJob } from '../../api/types/batch-v1.js'
 import { parseTime } from '../../client/time.js'
-import type { Schedule } from './schedule.js'
 
 /** More missed starts than that and somebody's clock is wrong, or a controller was away for long. */
 const missedMax = 100

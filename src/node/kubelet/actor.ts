@@ -5,6 +5,7 @@
  *
  * Read next: pod-lifecycle.ts (what is decided), pod-worker.ts (how it is done), node-registration.ts.
  */
+
 import type { Pod, Service } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
@@ -24,6 +25,7 @@ import { ConfigError } from './environment.js'
 import { createEvictionManager } from './eviction.js'
 import { createHostPorts } from './host-ports.js'
 import { createHttpApi } from './http-api.js'
+import { enforcePodFailures, killContainers } from './injected-faults.js'
 import { mutated } from './mutants.js'
 import { nodeLogs } from './node-logs.js'
 import { keepNodeRegistered } from './node-registration.js'
@@ -135,6 +137,7 @@ function begin(
     registration.refresh()
     if (event.type === 'up') void attempt(context, 'relist', relist)
   })
+  enforcePodFailures(context, given.runtime)
   if (serviceInformer) context.spawn('services', () => serviceInformer.run())
   context.spawn('kubelet', async () => {
     await registration.registered
@@ -197,7 +200,11 @@ function begin(
       ),
   })
   return {
-    calls: { http: ({ path }) => http(path), powerOff },
+    calls: {
+      http: ({ path }) => http(path),
+      powerOff,
+      killContainers: ({ ids }) => killContainers(given.runtime, ({ id }) => ids.includes(id)),
+    },
     streams: kubeletStreams({ ...parts, find: (namespace, name) => manager?.find(namespace, name) }),
     inspect: () =>
       workers().map(({ state }) => ({

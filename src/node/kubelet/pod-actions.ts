@@ -8,6 +8,7 @@ import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo }
 import { containerConfig } from './container-config.js'
 import { ConfigError, type EnvironmentSources } from './environment.js'
 import { ensureImage } from './image-pull.js'
+import { refuseFailedPod } from './injected-faults.js'
 import type { KubeletParts } from './parts.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
 import { containerReference, containerSpec, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
@@ -169,6 +170,7 @@ export async function startContainer(
       image,
       info,
     }
+    refuseFailedPod(parts.context, state.pod.metadata.uid ?? '')
     await widenSandbox(parts, state)
     id = await runtime.createContainer(state.sandboxId ?? '', await containerConfig(state, spec, given))
   } catch (error) {

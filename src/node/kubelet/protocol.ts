@@ -49,6 +49,8 @@ export interface NodeAnswer {
 
 export interface KubeletProtocol extends Protocol {
   calls: {
+    /** Fault injection: kills those of the containers that are running. */
+    killContainers: { params: { readonly ids: readonly string[] }; result: { readonly killed: number } }
     /** GET of a path of its HTTP API: '/healthz', '/pods', '/configz', '/metrics', '/metrics/resource', '/stats/summary'. */
     http: { params: { readonly path: string }; result: NodeAnswer }
     /** Kills all containers without reporting it, as a power cut would. The caller then stops the kubelet. */

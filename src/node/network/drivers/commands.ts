@@ -76,7 +76,7 @@ export function tableWriter(namespace: string, name: string): (table: NftTable) 
 }
 
 /** In a user namespace nft cannot enlarge its netlink buffer, so a transaction that is too large is split. */
-async function nft(namespace: string, steps: readonly string[]): Promise<void> {
+export async function nft(namespace: string, steps: readonly string[]): Promise<void> {
   try {
     // Through cat: nft opens /dev/stdin, which fails on the socket that Node gives a child.
     await runIn(namespace, ['sh', '-c', 'cat | nft -f -'], `${steps.join('\n')}\n`)

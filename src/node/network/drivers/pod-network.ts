@@ -23,7 +23,7 @@ import { type NamespaceSockets, namespaceSockets } from './namespace-sockets.js'
 import { type NodeNetwork, openNodeNetwork } from './node-network.js'
 import { createPublishedPorts } from './published-ports.js'
 import { openRouter, type Router } from './router.js'
-import { serveNetwork } from './server.js'
+import { type NetworkHandlers, serveNetwork } from './server.js'
 
 export interface PodNetworkOptions {
   /** A private mount, where namespaces are bound. */
@@ -31,7 +31,10 @@ export interface PodNetworkOptions {
   readonly config: PodNetworkConfig
 }
 
-interface AttachedPod {
+export interface AttachedPod {
+  /** Path of its network namespace. */
+  readonly namespace: string
+  readonly detached: AbortController
   readonly config: SandboxConfig
   readonly sockets: NamespaceSockets
   mappings: readonly PortMapping[]
@@ -60,6 +63,7 @@ export class PodNetwork {
   readonly #pods = new Map<string, AttachedPod>()
   readonly #published = createPublishedPorts((target) => this.#socketsFor(target))
   readonly #events = new EventEmitter().setMaxListeners(0)
+  readonly #handlers: NetworkHandlers = { rules: (rules) => this.#setRules(rules), hostPorts: (params) => this.#setHostPorts(params) }
   #server: { close(): void } | undefined
 
   constructor(directory: string, config: PodNetworkConfig, router: Router) {
@@ -71,11 +75,16 @@ export class PodNetwork {
 
   async start(): Promise<void> {
     await Promise.all(this.#config.nodes.map((node) => this.#openNode(node)))
-    this.#server = await serveNetwork(
-      this.#config.socket,
-      { rules: (rules) => this.#setRules(rules), hostPorts: (params) => this.#setHostPorts(params) },
-      (target) => this.dial(target),
-    )
+    this.#server = await serveNetwork(this.#config.socket, this.#handlers, (target) => this.dial(target))
+  }
+
+  /** Serves more requests on the network's socket. */
+  handle(handlers: Readonly<Record<string, (params: never) => Promise<unknown>>>): void {
+    Object.assign(this.#handlers, handlers)
+  }
+
+  findPod(uid: string): AttachedPod | undefined {
+    return [...this.#pods.values()].findLast(({ config }) => config.uid === uid)
   }
 
   /** Path of the node's network namespace, which hostNetwork pods join. */
@@ -95,7 +104,14 @@ export class PodNetwork {
         })
       await node.connectPod(link, config.ip, pid)
     }
-    this.#pods.set(sandboxId, { config, sockets: namespaceSockets(`/proc/${pid}/ns/net`, podHelperIdleMs), mappings: [] })
+    const namespace = `/proc/${pid}/ns/net`
+    this.#pods.set(sandboxId, {
+      config,
+      namespace,
+      detached: new AbortController(),
+      sockets: namespaceSockets(namespace, podHelperIdleMs),
+      mappings: [],
+    })
   }
 
   /** An unknown id is not an error. */
@@ -103,6 +119,7 @@ export class PodNetwork {
     const pod = this.#pods.get(sandboxId)
     if (!pod) return
     this.#pods.delete(sandboxId)
+    pod.detached.abort()
     pod.sockets.close()
     if (pod.mappings.length > 0) await this.#mapPorts(sandboxId, pod, [])
   }

@@ -2,11 +2,13 @@
  * The OCI runtime's server: one process per cluster that owns the containers and the pod network of all nodes. launch.ts starts it in
  * its namespaces. It exits when its standard input ends, and the kernel then kills everything in its PID namespace.
  */
+
 import { rmSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import { openImageStore } from '../../../../images/drivers/store.js'
 import type { ImageStore } from '../../../../images/types.js'
+import { servePodFaults } from '../../../faults/drivers/pod-faults.js'
 import { openPodNetwork } from '../../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
 import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
@@ -36,6 +38,7 @@ async function main(options: OciServerOptions): Promise<void> {
   const images = openImageStore()
   const network = await openPodNetwork({ runDirectory: host.runDirectory, config: options.network })
   const containers = new OciContainers(host, images, network)
+  servePodFaults(network, options.network, (id) => containers.running(id))
   await serveRuntime(options.socket, containers, {
     info: () => describeRuntime(host),
     pullImage: (params) => pullImage(images, params['image'] as string, params['options'] as PullOptions | undefined),

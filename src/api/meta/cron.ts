@@ -3,8 +3,8 @@
  * upstream uses). What is wrong with one is api/validation/batch/cron-schedule.ts's to say; here it is taken to be right.
  */
 
-import { parseDuration } from '../../api/meta/duration.js'
 import { getOwn } from '../../base/records.js'
+import { parseDuration } from './duration.js'
 
 export interface Schedule {
   /** The next time after `ms`, in milliseconds since the epoch; undefined when there is none in five years. */

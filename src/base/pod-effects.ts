@@ -1,0 +1,68 @@
+/** The settings of faults inside pods. Plans describe them (src/chaos) and the oci runtime applies them (src/node/faults). */
+
+type Strings = Readonly<Record<string, string>>
+type Pairs = readonly (readonly [string, string])[]
+
+/** Times are in milliseconds, and probabilities and correlations in percent. Rates are in tc's notation, such as `1mbps`. */
+export interface TrafficEffects {
+  readonly delay?: {
+    readonly latency: number
+    readonly jitter?: number
+    readonly correlation?: number
+    readonly reorder?: { readonly reorder: number; readonly correlation?: number; readonly gap?: number }
+  }
+  readonly loss?: { readonly loss: number; readonly correlation?: number }
+  readonly duplicate?: { readonly duplicate: number; readonly correlation?: number }
+  readonly corrupt?: { readonly corrupt: number; readonly correlation?: number }
+  readonly rate?: { readonly rate: string }
+  readonly bandwidth?: {
+    readonly rate: string
+    readonly limit: number
+    readonly buffer: number
+    readonly peakrate?: number
+    readonly minburst?: number
+  }
+}
+
+export interface Stressors {
+  /** `load` is the percentage of one core that each worker uses. */
+  readonly cpu?: { readonly workers: number; readonly load?: number }
+  /** `size` is shared among the workers: bytes, or a percentage such as `50%`. */
+  readonly memory?: { readonly workers: number; readonly size?: number | string; readonly oomScoreAdj?: number }
+}
+
+export interface DnsEffect {
+  readonly action: 'error' | 'random'
+  readonly patterns?: readonly string[]
+}
+
+export interface HttpEffect {
+  readonly target: 'Request' | 'Response'
+  readonly port: number
+  readonly path?: string
+  readonly method?: string
+  readonly code?: number
+  readonly request_headers?: Strings
+  readonly response_headers?: Strings
+  readonly abort?: boolean
+  readonly delay?: number
+  /** `body` is in base64. */
+  readonly replace?: {
+    readonly path?: string
+    readonly method?: string
+    readonly code?: number
+    readonly body?: string
+    readonly queries?: Strings
+    readonly headers?: Strings
+  }
+  /** The body's value is a JSON merge patch. Queries and headers are appended. */
+  readonly patch?: { readonly body?: { readonly type: 'JSON'; readonly value: string }; readonly queries?: Pairs; readonly headers?: Pairs }
+}
+
+/** What happens to one pod. A peer is an IPv4 address, a range or a host name, with an optional port. No list means all traffic. */
+export type PodEffect =
+  | { readonly type: 'partition'; readonly direction: 'to' | 'from' | 'both'; readonly peers: readonly string[] | undefined }
+  | ({ readonly type: 'traffic'; readonly peers: readonly string[] | undefined } & TrafficEffects)
+  | { readonly type: 'stress'; readonly containerIds: readonly string[]; readonly stressors: Stressors }
+  | ({ readonly type: 'dns' } & DnsEffect)
+  | ({ readonly type: 'http' } & HttpEffect)

@@ -1,0 +1,154 @@
+/** Faults of pods and of whole nodes. The parameters of pod faults have Chaos Mesh's names. pods/inject.ts applies them. */
+import type { DnsEffect, HttpEffect, Stressors, TrafficEffects } from '../../base/pod-effects.js'
+import { type PlanReader, refusePlan } from '../plan-reader.js'
+import {
+  parseBandwidth,
+  parseDelay,
+  parseExternalTargets,
+  parsePatch,
+  parsePatterns,
+  parseProbability,
+  parseRate,
+  parseReplace,
+  parseStressors,
+} from '../pods/parse-effects.js'
+import { modes, type PodTarget, parseSample, parseSelector, type Sample } from '../pods/selector.js'
+import { both, type FaultKind, type Parameter } from '../vocabulary.js'
+
+export interface Peers {
+  readonly direction: 'to' | 'from' | 'both'
+  readonly target?: PodTarget
+  readonly externalTargets?: readonly string[]
+}
+
+export type PodFault = PodTarget &
+  (
+    | { readonly type: 'pod-kill'; readonly gracePeriod: number }
+    | { readonly type: 'container-kill'; readonly containerNames: readonly string[] }
+    | { readonly type: 'pod-failure' }
+    | ({ readonly type: 'pod-partition' } & Peers)
+    | ({ readonly type: 'pod-traffic' } & Peers & TrafficEffects)
+    | { readonly type: 'pod-stress'; readonly stressors: Stressors; readonly containerNames?: readonly string[] }
+    | ({ readonly type: 'pod-dns' } & DnsEffect)
+    | ({ readonly type: 'pod-http' } & HttpEffect)
+  )
+
+export type NodeFault = Sample & { readonly nodes: readonly string[] } & (
+    | { readonly type: 'node-stop' }
+    | { readonly type: 'node-partition' }
+  )
+
+export const ociFaultTypes: readonly string[] = ['pod-partition', 'pod-traffic', 'pod-stress', 'pod-dns', 'pod-http']
+export const netemFields = ['delay', 'loss', 'duplicate', 'corrupt', 'rate'] as const
+
+const object = (about: string, parse: (reader: PlanReader, name: string) => unknown): Parameter => ({
+  type: 'object',
+  about,
+  parse: (reader, name) => parse(reader.object(name), name),
+})
+const headers = (about: string): Parameter => ({ type: 'object', about, parse: (reader, name) => reader.stringMap(name) })
+const required = (parameter: Parameter): Parameter => ({ ...parameter, required: true })
+
+const sample: FaultKind['parameters'] = {
+  mode: { type: 'choice', about: 'How many of the matches to affect', choices: modes, default: 'all' },
+  value: { type: 'integer', about: 'The count or percentage for `mode`', parse: (reader) => parseSample(reader).value },
+}
+const peers: FaultKind['parameters'] = {
+  direction: { type: 'choice', about: 'Traffic to the targets, from them, or both', choices: ['to', 'from', 'both'], default: 'to' },
+  target: object('The other pods: selector, mode, value (default: all traffic)', (reader) => ({
+    selector: parseSelector(reader.object('selector')),
+    ...parseSample(reader),
+    ...reader.optional({}),
+  })),
+  externalTargets: { type: 'list', about: 'IPv4 addresses, ranges or host names, each with an optional port', parse: parseExternalTargets },
+}
+
+const podKind = (about: string, parameters: FaultKind['parameters'] = {}): FaultKind => ({
+  layer: 'pod',
+  about,
+  stages: ['threads'],
+  within: 'safe',
+  lasts: true,
+  parameters: { selector: required(object('A pod selector, as in Chaos Mesh', parseSelector)), ...sample, ...parameters },
+})
+const nodeKind = (about: string): FaultKind => ({
+  ...podKind(about),
+  layer: 'node',
+  parameters: { nodes: required({ type: 'list', about: 'Node names; `*` is a wildcard' }), ...sample },
+})
+
+export const podFaults: Readonly<Record<(PodFault | NodeFault)['type'], FaultKind>> = {
+  'pod-kill': {
+    ...podKind('Deletes the pod.', { gracePeriod: { type: 'integer', about: 'Grace period in seconds', default: 0, min: 0 } }),
+    stages: both,
+    lasts: false,
+  },
+  'container-kill': {
+    ...podKind('Kills containers. The restart policy applies.', {
+      containerNames: required({ type: 'list', about: 'Containers to kill' }),
+    }),
+    lasts: false,
+  },
+  'pod-failure': podKind("Kills the pod's containers and keeps them from starting."),
+  'pod-partition': podKind('Drops all packets between pods. Needs the oci runtime.', peers),
+  'pod-traffic': podKind(
+    "Degrades a pod's outgoing traffic. Needs the oci runtime, and netem for all but bandwidth and uncorrelated loss.",
+    {
+      ...peers,
+      delay: object('latency, jitter, correlation, reorder', parseDelay),
+      loss: object('loss and correlation, in percent', parseProbability),
+      duplicate: object('duplicate and correlation, in percent', parseProbability),
+      corrupt: object('corrupt and correlation, in percent', parseProbability),
+      rate: object('rate, such as 1mbps', parseRate),
+      bandwidth: object('A token bucket: rate, limit, buffer, peakrate, minburst', parseBandwidth),
+    },
+  ),
+  'pod-stress': podKind("Uses CPU or memory in a container's cgroup. Needs the oci runtime with cgroups.", {
+    stressors: required(object('cpu (workers, load) and memory (workers, size, oomScoreAdj)', parseStressors)),
+    containerNames: { type: 'list', about: 'Containers to stress (default: the first)' },
+  }),
+  'pod-dns': podKind("Falsifies the responses to a pod's DNS queries. Needs the oci runtime.", {
+    action: required({ type: 'choice', about: 'Respond with SERVFAIL, or with a random address', choices: ['error', 'random'] }),
+    patterns: { type: 'list', about: 'Domain names, with `?` and a final `*` as wildcards (default: all)', parse: parsePatterns },
+  }),
+  'pod-http': podKind("Aborts, delays or changes HTTP/1 exchanges on a pod's port. Needs the oci runtime.", {
+    target: required({ type: 'choice', about: 'The message to act on', choices: ['Request', 'Response'] }),
+    port: required({ type: 'integer', about: 'The port that the pod listens on', min: 1, max: 65_535 }),
+    path: { type: 'text', about: 'Path to match; `*` and `?` are wildcards' },
+    method: { type: 'text', about: 'Method to match' },
+    code: { type: 'integer', about: 'Response status to match', min: 100, max: 599 },
+    request_headers: headers('Request headers to match'),
+    response_headers: headers('Response headers to match'),
+    abort: { type: 'boolean', about: 'Close the connection' },
+    delay: { type: 'duration', about: 'Time to hold the message', min: 0, max: 86_400_000 },
+    replace: object('New path, method, code, body (base64), queries or headers', parseReplace),
+    patch: object('A JSON merge patch for the body, and queries or headers to append', parsePatch),
+  }),
+  'node-stop': nodeKind('Powers the node off, which ends its containers and actors. It starts again when healed.'),
+  'node-partition': { ...nodeKind('Cuts the node off from the API servers. Its containers keep running.'), stages: both },
+}
+
+/** Refuses combinations of parameters that would have no effect. */
+export function checkCombination(fault: PodFault | NodeFault, reader: PlanReader): void {
+  parseSample(reader)
+  if (fault.type === 'pod-traffic') {
+    if (netemFields.some((field) => fault[field]) === Boolean(fault.bandwidth))
+      refusePlan(reader.path, `must set either bandwidth, or any of ${netemFields.join(', ')}`)
+    if (fault.direction !== 'to' && (!fault.target || fault.externalTargets))
+      refusePlan(reader.at('direction'), `is "${fault.direction}", which needs target and excludes externalTargets`)
+  }
+  if (fault.type !== 'pod-http') return
+  const { target, abort, delay, replace, patch, code, response_headers } = fault
+  if (!abort && delay === undefined && !replace && !patch) refusePlan(reader.path, 'must set abort, delay, replace or patch')
+  const misplaced =
+    target === 'Request'
+      ? { code, response_headers, 'replace.code': replace?.code }
+      : {
+          'replace.path': replace?.path,
+          'replace.method': replace?.method,
+          'replace.queries': replace?.queries,
+          'patch.queries': patch?.queries,
+        }
+  for (const [field, value] of Object.entries(misplaced))
+    if (value !== undefined) refusePlan(reader.at(field), `does not apply to target ${target}`)
+}

@@ -1,0 +1,103 @@
+/** Decides whether a Chaos Mesh experiment targets pods or actors, and turns it into steps. */
+import { codeOf, messageOf } from '../../base/errors.js'
+import { catalogue, type Fault } from '../catalogue.js'
+import { parseFault } from '../parse-fault.js'
+import type { Step } from '../plan.js'
+import { PlanReader, refusePlan } from '../plan-reader.js'
+import { type PodNames, parsePodNames } from '../pods/selector.js'
+import { intervalOf, type StepSchedule } from '../schedule.js'
+import { actorFaultsOf, actorLabels } from './actor-faults.js'
+import { podFaultOf } from './pod-faults.js'
+
+/** Where in the plan a resource or template runs. */
+export interface Slot {
+  readonly name: string
+  readonly namespace: string
+  readonly atMs: number
+  /** The deadline of the enclosing templates. */
+  readonly endMs: number
+  /** The length of a fault that has no duration. */
+  readonly openEndMs: number
+  /** A template's own deadline, which replaces the duration. */
+  readonly deadlineMs?: number | undefined
+}
+
+export interface Timed {
+  readonly steps: readonly Step[]
+  readonly lengthMs: number
+}
+
+const oneTimeMs = 1_000
+
+export function experimentSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
+  if (spec.has('remoteCluster')) refusePlan(spec.at('remoteCluster'), 'is not supported: Troupe injects faults only into its own cluster')
+  const copy = () => new PlanReader(spec.fields(), spec.path)
+  const onPods = () => timed([{ fault: podFaultOf(kind, copy(), slot.namespace) }], spec, slot)
+  const onActors = () => actorSteps(kind, copy(), slot)
+  // Without a selector, HTTPChaos means the API server.
+  if (kind === 'HTTPChaos' && !spec.has('selector')) return onActors()
+  const sides = [spec, ...(kind === 'NetworkChaos' && spec.has('target') ? [spec.object('target')] : [])]
+  const selectors = sides.map((side) => side.object('selector'))
+  const hasActorLabel = selectors.some(
+    (one) => one.has('labelSelectors') && actorLabels.some((label) => one.object('labelSelectors').has(label)),
+  )
+  const names = namesIn(selectors)
+  if (Object.keys(names).length === 0) return hasActorLabel ? onActors() : onPods()
+  const actors = hasActorLabel ? onActors() : attempt(onActors)
+  if (typeof actors === 'string') return ['IOChaos', 'TimeChaos'].includes(kind) ? onActors() : onPods()
+  const pods = hasActorLabel ? 'a troupe.dev label selects actors; one resource cannot select both' : attempt(onPods)
+  const instead = typeof pods === 'string' ? { refusal: pods } : { step: pods.steps[0] as Step }
+  return {
+    steps: actors.steps.map((step, i) => ({ ...step, ifPods: { names, ...(i === 0 ? instead : {}) } })),
+    lengthMs: Math.max(actors.lengthMs, typeof pods === 'string' ? 0 : pods.lengthMs),
+  }
+}
+
+function namesIn(selectors: readonly PlanReader[]): PodNames {
+  const all = new Map<string, string[]>()
+  for (const selector of selectors.filter((one) => one.has('pods')))
+    for (const [namespace, names] of Object.entries(parsePodNames(selector.object('pods'))))
+      all.set(namespace, [...(all.get(namespace) ?? []), ...names])
+  return Object.fromEntries(all)
+}
+
+/** Returns the reason if the translation is refused. */
+function attempt(translate: () => Timed): Timed | string {
+  try {
+    return translate()
+  } catch (error) {
+    if (codeOf(error) !== 'InvalidPlan') throw error
+    return messageOf(error).replace('Invalid plan: ', '')
+  }
+}
+
+function actorSteps(kind: string, spec: PlanReader, slot: Slot): Timed {
+  const parts = actorFaultsOf(kind, spec).map(({ sample, ...fault }) => ({
+    fault: parseFault(fault, spec.path),
+    ...(sample ? { sample } : {}),
+  }))
+  const { steps, lengthMs } = timed(parts, spec, slot)
+  const warnings = spec.unread().map((path) => `${path} has no effect on actors`)
+  return { steps: steps.map((step) => (warnings.length > 0 ? { ...step, warnings } : step)), lengthMs }
+}
+
+function timed(parts: readonly { readonly fault: Fault }[], spec: PlanReader, { name, atMs, endMs, openEndMs, deadlineMs }: Slot): Timed {
+  const lasts = ({ fault }: { readonly fault: Fault }): boolean => catalogue[fault.type].lasts
+  const durationMs = spec.duration('duration', { min: 1 }, parts.some(lasts) ? openEndMs : oneTimeMs)
+  const lengthMs = Math.max(0, Math.min(deadlineMs ?? durationMs, endMs - atMs))
+  const steps = parts.map((part, i) => ({
+    name: parts.length === 1 ? name : `${name}-${i + 1}`,
+    ...part,
+    atMs,
+    ...(lasts(part) ? { forMs: lengthMs } : {}),
+  }))
+  return { steps, lengthMs }
+}
+
+/** Repeats a step of one round. A plain `@every` on actors starts at once, like a step with `every`. */
+export function repeated(step: Step, schedule: StepSchedule, { atMs, endMs }: Slot): Step {
+  const everyMs = intervalOf(schedule.cron)
+  const isPlain = everyMs !== undefined && !('selector' in step.fault) && atMs + step.atMs === 0 && !Number.isFinite(endMs)
+  const fits = isPlain && (step.forMs ?? 0) < everyMs && (schedule.exclusiveMs ?? 0) <= Math.max(everyMs, oneTimeMs)
+  return fits ? { ...step, everyMs } : { ...step, atMs, schedule: { ...schedule, offsetMs: step.atMs } }
+}

@@ -1,0 +1,50 @@
+/** A Chaos Mesh experiment as a pod fault. Every field is either used or refused. */
+import type { Fault } from '../catalogue.js'
+import { netemFields } from '../faults/pods.js'
+import { parseFault } from '../parse-fault.js'
+import { type PlanReader, refusePlan, show } from '../plan-reader.js'
+import { parseSample } from '../pods/selector.js'
+
+export function podFaultOf(kind: string, spec: PlanReader, namespace: string): Fault {
+  const { duration: _, ...fields } = inNamespace(spec, namespace)
+  return parseFault(translate(kind, spec, fields, namespace), spec.path)
+}
+
+function translate(kind: string, spec: PlanReader, fields: Record<string, unknown>, namespace: string): object {
+  const { action: _, ...withoutAction } = fields
+  const unsupported = (name: string, reason: string) => spec.has(name) && refusePlan(spec.at(name), `is not supported: ${reason}`)
+  switch (kind) {
+    case 'PodChaos':
+      return { ...withoutAction, type: spec.choice('action', ['pod-kill', 'pod-failure', 'container-kill']) }
+    case 'NetworkChaos':
+      return networkFault(spec, withoutAction, namespace)
+    case 'StressChaos':
+      unsupported('stressngStressors', 'Troupe does not run stress-ng')
+      return { ...fields, type: 'pod-stress' }
+    case 'DNSChaos':
+      unsupported('containerNames', 'the fault applies to the whole pod')
+      return { ...fields, type: 'pod-dns' }
+    case 'HTTPChaos':
+      unsupported('tls', 'only plain HTTP/1 can be intercepted')
+      return { ...fields, type: 'pod-http' }
+    default:
+      return refusePlan('kind', `is ${show(kind)}, which is not supported for pods; it can only select actors`)
+  }
+}
+
+function networkFault(spec: PlanReader, { device, targetDevice, ...fields }: Record<string, unknown>, namespace: string): object {
+  const action = spec.choice('action', ['partition', 'netem', 'delay', 'loss', 'duplicate', 'corrupt', 'bandwidth'])
+  for (const name of ['device', 'targetDevice']) spec.choice(name, ['eth0'], 'eth0')
+  if (action !== 'partition' && action !== 'netem') spec.object(action)
+  for (const name of action === 'bandwidth' ? netemFields : ['bandwidth'])
+    if (spec.has(name)) refusePlan(spec.at(name), `does not apply to action ${action}`)
+  const target = spec.has('target') ? { target: inNamespace(spec.object('target'), namespace) } : {}
+  return { ...fields, ...target, type: action === 'partition' ? 'pod-partition' : 'pod-traffic' }
+}
+
+/** A selector without namespaces selects in the resource's own. */
+function inNamespace(target: PlanReader, namespace: string): Record<string, unknown> {
+  const selector = target.object('selector').fields()
+  const isOpen = show(selector['namespaces'] ?? []) === '[]'
+  return { ...target.fields(), ...parseSample(target, 'one'), selector: isOpen ? { ...selector, namespaces: [namespace] } : selector }
+}

@@ -1,0 +1,142 @@
+/** Applies pod and node faults. Selecting pods uses the API; healing never does. */
+import type { Pod } from '../../api/types/core-v1.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import type { PodEffect } from '../../base/pod-effects.js'
+import type { Random } from '../../base/random.js'
+import { type Client, createClient } from '../../client/client.js'
+import { keyOf, pods } from '../../client/resources.js'
+import { isConflict, isNotFound } from '../../client/status-error.js'
+import { matchesGlob } from '../../kernel/faults.js'
+import { messageOrders } from '../faults/message.js'
+import type { NodeFault, Peers, PodFault } from '../faults/pods.js'
+import { hasRunningContainer } from '../invariants/kubernetes/pods.js'
+import { userAgent } from '../probes.js'
+import type { NodeControl, Stage, Undo } from '../stage.js'
+import type { Order, StageActor } from '../vocabulary.js'
+import { matchingPods, type PodTarget, sample } from './selector.js'
+
+/** The part of a fault for one pod or node. It resolves with false if there was nothing to act on. */
+type Action = readonly [target: string, apply: () => Promise<Undo | boolean>]
+
+export const clientOf = ({ transport, clock }: Stage): Client => createClient({ transport, clock, userAgent })
+
+export const nodeNames = (actors: readonly StageActor[]): string[] =>
+  actors.filter(({ role }) => role === 'kubelet').map(({ name }) => name.slice('kubelet-'.length))
+
+/** If one target fails, the others are healed and it rejects with code 'InjectionFailed'. */
+export async function applyToTargets(
+  stage: Stage,
+  fault: PodFault | NodeFault,
+  id: string,
+  random: Random,
+): Promise<{ targets: string[]; undo: Undo }> {
+  const actions = 'nodes' in fault ? nodeActions(stage, fault, id, random) : await podActions(stage, fault, id, random)
+  const results = await Promise.allSettled(actions.map(async ([, apply]) => apply()))
+  const values = results.map((result) => result.status === 'fulfilled' && result.value)
+  const undo = () => Promise.all(values.map((value) => typeof value === 'function' && value()))
+  for (const [i, result] of results.entries())
+    if (result.status === 'rejected') {
+      await undo()
+      throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${actions[i]?.[0]}: ${messageOf(result.reason)}`)
+    }
+  return { targets: actions.filter((_, i) => values[i]).map(([target]) => target), undo }
+}
+
+function controlOf({ nodes }: Stage): NodeControl {
+  if (!nodes) throw new CodedError('InvalidPlan', 'this fault needs a live cluster')
+  return nodes
+}
+
+async function send({ faults }: Stage, orders: readonly Order[]): Promise<Undo> {
+  await Promise.all(orders.map(({ actor, spec }) => faults.fault(actor, spec)))
+  return () => Promise.all(orders.map(({ actor, spec }) => faults.heal(actor, spec.id)))
+}
+
+function nodeActions(stage: Stage, fault: NodeFault, id: string, random: Random): Action[] {
+  const actors = stage.actors()
+  const matching = nodeNames(actors).filter((node) => fault.nodes.some((glob) => matchesGlob(glob, node)))
+  const cut = (node: string) =>
+    messageOrders(
+      { type: 'partition', a: [`kubelet-${node}`, `proxy-${node}`], b: ['apiserver'], direction: 'both' },
+      `${id}/${node}`,
+      actors,
+    )
+  return sample(matching, fault, random).map((node) => [
+    node,
+    () => (fault.type === 'node-stop' ? controlOf(stage).powerOff(node) : send(stage, cut(node))),
+  ])
+}
+
+async function podActions(stage: Stage, fault: PodFault, id: string, random: Random): Promise<Action[]> {
+  const client = clientOf(stage)
+  const isEligible = (pod: Pod): boolean =>
+    fault.type === 'pod-kill' || (fault.type === 'pod-failure' ? Boolean(pod.spec?.nodeName) : hasRunningContainer(pod))
+  const select = async (target: PodTarget) => sample((await matchingPods(client, target.selector)).filter(isEligible), target, random)
+  const selected = await select(fault)
+  const each = (apply: (pod: Pod) => Promise<Undo | boolean>, among = selected): Action[] =>
+    among.map((pod) => [keyOf(pod), () => apply(pod)])
+  const affect = (effect: (pod: Pod) => PodEffect, among = selected) =>
+    each((pod) => controlOf(stage).affectPod(pod.metadata.uid ?? '', effect(pod)), among)
+  switch (fault.type) {
+    case 'pod-kill':
+      return each((pod) => deletePod(client, pod, fault.gracePeriod))
+    case 'container-kill':
+      return each((pod) => controlOf(stage).killContainers(pod.spec?.nodeName ?? '', containerIds(pod, fault.containerNames)))
+    case 'pod-failure':
+      return each(({ spec, metadata: { uid = '' } }) =>
+        send(stage, [{ actor: `kubelet-${spec?.nodeName}`, spec: { id: `${id}/${uid}`, layer: 'pod', type: 'failure', uid } }]),
+      )
+    case 'pod-stress':
+      return affect((pod) => ({ type: 'stress', stressors: fault.stressors, containerIds: containerIds(pod, fault.containerNames) }))
+    case 'pod-dns':
+      return affect(() => ({ ...fault, type: 'dns' }))
+    case 'pod-http':
+      return affect(() => ({ ...fault, type: 'http' }))
+    case 'pod-partition': {
+      const peers = peersOf(fault, fault.target && (await select(fault.target)))
+      return peers?.length === 0 ? [] : affect(() => ({ type: 'partition', direction: fault.direction, peers }))
+    }
+    case 'pod-traffic': {
+      const senders = sendersOf(fault, selected, fault.target && (await select(fault.target)))
+      return senders.flatMap(({ pod, peers }) => affect(() => ({ ...fault, type: 'traffic', peers }), [pod]))
+    }
+  }
+}
+
+async function deletePod(
+  client: Client,
+  { metadata: { name, namespace = '', uid = '' } }: Pod,
+  gracePeriodSeconds: number,
+): Promise<boolean> {
+  try {
+    await client.delete(pods, name, { namespace, gracePeriodSeconds, preconditions: { uid } })
+    return true
+  } catch (error) {
+    if (isNotFound(error) || isConflict(error)) return false
+    throw error
+  }
+}
+
+/** Of those that are running. */
+function containerIds({ spec, status }: Pod, names: readonly string[] = [spec?.containers[0]?.name ?? '']): string[] {
+  const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])]
+  return names.flatMap((name) => {
+    const found = all.find((container) => container.name === name)
+    if (!found) throw new CodedError('NotFound', `the pod has no container "${name}"`)
+    return found.state?.running ? [found.containerID?.split('://')[1] ?? ''] : []
+  })
+}
+
+const addressesOf = (some: readonly Pod[]): string[] => some.flatMap(({ status }) => status?.podIP ?? [])
+
+function peersOf({ externalTargets }: Peers, targets: readonly Pod[] | undefined): string[] | undefined {
+  return targets || externalTargets ? [...addressesOf(targets ?? []), ...(externalTargets ?? [])] : undefined
+}
+
+/** Traffic is shaped where it leaves a pod, so direction `from` acts on the targets. A pod can be on both sides. */
+function sendersOf(fault: Peers, selected: readonly Pod[], targets: readonly Pod[] | undefined) {
+  const senders = new Map(fault.direction === 'from' ? [] : selected.map((pod) => [keyOf(pod), { pod, peers: peersOf(fault, targets) }]))
+  for (const pod of fault.direction === 'to' ? [] : (targets ?? []))
+    senders.set(keyOf(pod), { pod, peers: [...(senders.get(keyOf(pod))?.peers ?? []), ...addressesOf(selected)] })
+  return [...senders.values()].filter(({ peers }) => peers?.length !== 0)
+}

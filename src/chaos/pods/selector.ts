@@ -1,0 +1,122 @@
+/** Pod selectors and modes, with Chaos Mesh's fields and meaning (pkg/selector). */
+import { labelSelectorQuery, matchesLabels } from '../../api/meta/labels.js'
+import type { Node, Pod } from '../../api/types/core-v1.js'
+import type { Random } from '../../base/random.js'
+import type { Client } from '../../client/client.js'
+import { nodes, pods } from '../../client/resources.js'
+import { isNotFound } from '../../client/status-error.js'
+import { PlanReader, refusePlan, show } from '../plan-reader.js'
+
+type Labels = Readonly<Record<string, string>>
+/** Pod names by namespace. */
+export type PodNames = Readonly<Record<string, readonly string[]>>
+
+/** All given fields must match, except that `pods` overrides the others, and a node may match either `nodes` or `nodeSelectors`. */
+export interface PodSelector {
+  /** Default: the namespace `default`. */
+  readonly namespaces?: readonly string[]
+  readonly pods?: PodNames
+  readonly labelSelectors?: Labels
+  readonly expressionSelectors?: readonly { readonly key: string; readonly operator: string; readonly values?: string[] }[]
+  readonly annotationSelectors?: Labels
+  readonly fieldSelectors?: Labels
+  readonly podPhaseSelectors?: readonly string[]
+  readonly nodes?: readonly string[]
+  readonly nodeSelectors?: Labels
+}
+
+export const modes = ['one', 'all', 'fixed', 'fixed-percent', 'random-max-percent'] as const
+
+export interface Sample {
+  readonly mode: (typeof modes)[number]
+  /** The count or percentage of the mode. */
+  readonly value?: number
+}
+
+export interface PodTarget extends Sample {
+  readonly selector: PodSelector
+}
+
+export function parseSample(reader: PlanReader, fallback: Sample['mode'] = 'all'): Sample {
+  const mode = reader.choice('mode', modes, fallback)
+  const given = reader.take('value')
+  if (mode === 'one' || mode === 'all') return { mode }
+  const value = Number(given)
+  if (Number.isSafeInteger(value) && value >= 1 && (mode === 'fixed' || value <= 100)) return { mode, value }
+  return refusePlan(
+    reader.at('value'),
+    `is ${show(given)}, but mode ${mode} needs an integer ${mode === 'fixed' ? 'of at least 1' : 'from 1 to 100'}`,
+  )
+}
+
+export function parsePodNames(reader: PlanReader): PodNames {
+  return Object.fromEntries(reader.names().map((namespace) => [namespace, reader.texts(namespace)]))
+}
+
+export function parseSelector(reader: PlanReader): PodSelector {
+  const labels = (name: string) => reader.stringMap(name)
+  const texts = (name: string) => (show(reader.take(name)) === '[]' ? [] : reader.texts(name))
+  return reader.optional({
+    namespaces: texts,
+    pods: (name) => parsePodNames(reader.object(name)),
+    labelSelectors: labels,
+    expressionSelectors: (name) => reader.list(name).map((one, i) => parseExpression(new PlanReader(one, `${reader.at(name)}[${i}]`))),
+    annotationSelectors: labels,
+    fieldSelectors: labels,
+    podPhaseSelectors: (name) => reader.choices(name, ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown']),
+    nodes: texts,
+    nodeSelectors: labels,
+  })
+}
+
+function parseExpression(reader: PlanReader) {
+  const operator = reader.choice('operator', ['In', 'NotIn', 'Exists', 'DoesNotExist'])
+  const expression = { key: reader.text('key'), operator, ...(operator.endsWith('In') ? { values: [...reader.texts('values')] } : {}) }
+  reader.end()
+  return expression
+}
+
+/** Percentages round up. */
+export function sample<T>(items: readonly T[], { mode, value = 0 }: Sample, random: Random): T[] {
+  if (mode === 'all') return [...items]
+  const percent = mode === 'random-max-percent' ? random.below(value + 1) : value
+  const count = mode === 'one' ? 1 : mode === 'fixed' ? value : Math.ceil((items.length * percent) / 100)
+  return random.shuffle([...items]).slice(0, count)
+}
+
+export async function matchingPods(client: Client, selector: PodSelector): Promise<Pod[]> {
+  const named = Object.entries(selector.pods ?? {}).flatMap(([namespace, names]) =>
+    [...new Set(names)].map((name) => ({ namespace, name })),
+  )
+  if (named.length > 0) {
+    const absent = (error: unknown): Promise<Pod[]> => (isNotFound(error) ? Promise.resolve([]) : Promise.reject(error))
+    return (await Promise.all(named.map(({ namespace, name }) => client.get<Pod>(pods, name, { namespace }).catch(absent)))).flat()
+  }
+  const { labelSelectors, expressionSelectors = [], annotationSelectors = {}, fieldSelectors = {}, podPhaseSelectors } = selector
+  const namespaces = selector.namespaces?.length ? [...new Set(selector.namespaces)] : ['default']
+  const fieldSelector = Object.entries(fieldSelectors)
+    .map(([field, value]) => `${field}=${value.replace(/[\\,=]/g, '\\$&')}`)
+    .join(',')
+  const lists = await Promise.all(namespaces.map((namespace) => client.list<Pod>(pods, { namespace, fieldSelector })))
+  const query = labelSelectorQuery({ matchLabels: { ...labelSelectors }, matchExpressions: [...expressionSelectors] })
+  const onNodes = await matchingNodes(client, selector)
+  return lists
+    .flatMap(({ items }) => items)
+    .filter(({ metadata }) => matchesLabels(query, metadata.labels) && includesAll(metadata.annotations, annotationSelectors))
+    .filter(
+      ({ spec, status }) => (onNodes?.includes(spec?.nodeName ?? '') ?? true) && (podPhaseSelectors?.includes(status?.phase ?? '') ?? true),
+    )
+}
+
+/** Undefined if any node will do. */
+async function matchingNodes(
+  client: Client,
+  { nodes: names = [], nodeSelectors = {} }: PodSelector,
+): Promise<readonly string[] | undefined> {
+  if (Object.keys(nodeSelectors).length === 0) return names.length > 0 ? names : undefined
+  const { items } = await client.list<Node>(nodes)
+  return [...names, ...items.filter(({ metadata }) => includesAll(metadata.labels, nodeSelectors)).map(({ metadata }) => metadata.name)]
+}
+
+const includesAll = (actual: Labels | undefined, wanted: Labels): boolean =>
+  Object.entries(wanted).every(([key, value]) => actual?.[key] === value)

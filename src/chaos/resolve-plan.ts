@@ -1,0 +1,61 @@
+/** The choices that a Chaos Mesh file leaves to the cluster: whether a name is a pod or an actor, and which actors a mode selects. */
+import type { Random } from '../base/random.js'
+import { matchesActor } from '../kernel/faults.js'
+import { actorGlobs, type Fault } from './catalogue.js'
+import { ociFaultTypes } from './faults/pods.js'
+import type { Plan, Step } from './plan.js'
+import { refusePlan, show } from './plan-reader.js'
+import { clientOf } from './pods/inject.js'
+import { matchingPods, sample } from './pods/selector.js'
+import type { Stage } from './stage.js'
+import type { StageActor } from './vocabulary.js'
+
+/** Decided once for the whole run, so that an actor is not hit while the pod of the same name is being replaced. Throws 'InvalidPlan'. */
+export async function resolvePlan(stage: Stage, plan: Plan): Promise<Plan> {
+  const steps = (await Promise.all(plan.steps.map((step) => resolveStep(stage, step)))).flat()
+  for (const { name, fault } of steps) checkRuntime(stage, fault, `step "${name}"`)
+  return { ...plan, steps }
+}
+
+export function checkRuntime({ nodes }: Stage, { type }: Fault, path: string): void {
+  if (nodes && nodes.runtime !== 'oci' && ociFaultTypes.includes(type))
+    refusePlan(path, `has type ${type}, which needs the oci runtime; this cluster uses ${nodes.runtime}`)
+}
+
+async function resolveStep(stage: Stage, { ifPods, ...step }: Step): Promise<Step[]> {
+  const actors = stage.actors()
+  if (!ifPods || !actors.some(({ role }) => role === 'apiserver')) return [step]
+  const path = `step "${step.name}"`
+  const found = (await matchingPods(clientOf(stage), { pods: ifPods.names })).map(({ metadata }) => metadata.name)
+  const others = Object.values(ifPods.names)
+    .flat()
+    .filter((name) => !found.includes(name))
+  const isActor = (name: string): boolean => actors.some((actor) => matchesActor([name], actor))
+  if (found.length === 0) {
+    const unknown = others.find((name) => !isActor(name))
+    if (unknown === undefined) return [step]
+    refusePlan(
+      path,
+      `finds no pod named ${show(unknown)}, which matches no actor; available actors: ${actors.map(({ name }) => name).join(', ')}`,
+    )
+  }
+  if (others.some(isActor))
+    refusePlan(path, `selects both the pod ${show(found[0])} and the actor ${show(others.find(isActor))}; use one resource for each`)
+  if (ifPods.refusal) refusePlan(path, `selects the pod ${show(found[0])}, and ${ifPods.refusal}`)
+  return ifPods.step ? [ifPods.step] : []
+}
+
+/** The step's fault for one injection, with names in place of the globs that it samples. */
+export function sampleActors({ fault, sample: samples }: Step, actors: readonly StageActor[], random: Random): Fault {
+  if (!samples) return fault
+  const chosen: Record<string, string[]> = {}
+  const sides = actorGlobs(fault)
+  // The sampled side of a partition chooses first, and the other side gets the rest.
+  const inOrder = [...sides.filter(({ parameter }) => samples[parameter]), ...sides.filter(({ parameter }) => !samples[parameter])]
+  for (const { parameter, globs } of inOrder) {
+    const taken = fault.type === 'partition' ? Object.values(chosen).flat() : []
+    const names = actors.filter((actor) => matchesActor(globs, actor) && !taken.includes(actor.name)).map(({ name }) => name)
+    chosen[parameter] = sample(names, samples[parameter] ?? { mode: 'all' }, random)
+  }
+  return { ...fault, ...chosen }
+}

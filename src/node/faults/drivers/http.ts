@@ -1,0 +1,125 @@
+/** Redirects connections to a pod's port through an HTTP/1 proxy, which applies abort, delay, replace and patch, in that order. */
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type ServerResponse, request as send } from 'node:http'
+import type { Socket } from 'node:net'
+import { pipeline } from 'node:stream/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { mergePatch } from '../../../api/patch/merge-patch.js'
+import type { HttpEffect } from '../../../base/pod-effects.js'
+import { matchesWildcard } from '../wildcard.js'
+import type { FaultScope } from './scope.js'
+
+interface Content {
+  readonly headers: NodeJS.Dict<string[]>
+  readonly body: AsyncIterable<Buffer> | Buffer[]
+}
+
+/** Only a body that is patched is held in memory. */
+const patchedBytesMax = 16 * 1024 * 1024
+
+export async function interceptHttp(scope: FaultScope, effect: HttpEffect): Promise<void> {
+  const { sockets, config } = scope.pod
+  // From inside the pod, which the redirect does not cover.
+  const dial = () => sockets.connect({ host: config.ip, port: effect.port })
+  const proxy = createServer({ requireHostHeader: false }, (request, response) => {
+    exchange(request, response, effect, dial).catch(() => response.destroy())
+  })
+  const port = await scope.listen(config.ip, (socket) => proxy.emit('connection', socket))
+  const match = `iifname "eth0" tcp dport ${Number(effect.port)}`
+  await scope.addTable({
+    incoming: { hook: 'nat hook prerouting priority -100', rules: [`${match} redirect to :${port}`] },
+    // A connection from before the fault would bypass the proxy.
+    earlier: { hook: 'filter hook input priority 0', rules: [`${match} reject with tcp reset`] },
+  })
+}
+
+async function exchange(
+  request: IncomingMessage,
+  response: ServerResponse,
+  effect: HttpEffect,
+  dial: () => Promise<Socket>,
+): Promise<void> {
+  const closed = new AbortController()
+  const { signal } = closed
+  response.once('close', () => closed.abort())
+  const isSelected = matchesRequest(request, effect)
+  const onRequest = isSelected && effect.target === 'Request' ? effect : undefined
+  const { headers, body } = await transform(request, onRequest, signal)
+  // A patch needs an uncompressed response, and the proxy does not switch protocols.
+  if (isSelected && effect.target === 'Response' && effect.patch?.body) delete headers['accept-encoding']
+  delete headers['upgrade']
+  const socket = await dial()
+  try {
+    const method = onRequest?.replace?.method ?? request.method
+    const outgoing = send({ createConnection: () => socket, method, path: urlOf(request, onRequest), headers, setHost: false, signal })
+    pipeline(
+      body,
+      outgoing.on('error', () => {}),
+    ).catch(() => {})
+    const [answer] = (await once(outgoing, 'response')) as [IncomingMessage]
+    const matches = (effect.code ?? answer.statusCode) === answer.statusCode && hasHeaders(answer, effect.response_headers)
+    const onResponse = isSelected && matches && effect.target === 'Response' ? effect : undefined
+    const content = await transform(answer, onResponse, signal)
+    await pipeline(content.body, response.writeHead(onResponse?.replace?.code ?? answer.statusCode ?? 502, content.headers))
+  } finally {
+    socket.destroy()
+  }
+}
+
+function matchesRequest(request: IncomingMessage, { path = '*', method, request_headers }: HttpEffect): boolean {
+  const hasMethod = method === undefined || method.toUpperCase() === request.method
+  return hasMethod && matchesWildcard(path, request.url?.split('?')[0] ?? '') && hasHeaders(request, request_headers)
+}
+
+function hasHeaders({ headersDistinct }: IncomingMessage, wanted: Readonly<Record<string, string>> = {}): boolean {
+  return Object.entries(wanted).every(([name, value]) => headersDistinct[name.toLowerCase()]?.includes(value))
+}
+
+function urlOf({ url = '/' }: IncomingMessage, { replace, patch }: Partial<HttpEffect> = {}): string {
+  const [own = ''] = url.split('?')
+  const [path, search] = [replace?.path ?? own, url.slice(own.length)]
+  if (!replace?.queries && !patch?.queries) return path + search
+  const query = new URLSearchParams(search)
+  for (const [name, value] of Object.entries(replace?.queries ?? {})) query.set(name, value)
+  for (const [name, value] of patch?.queries ?? []) query.append(name, value)
+  return `${path}?${query}`
+}
+
+/** A rejection closes the connection. */
+async function transform(message: IncomingMessage, effect: HttpEffect | undefined, signal: AbortSignal): Promise<Content> {
+  const { abort, delay, replace, patch } = effect ?? {}
+  if (abort) throw new Error('aborted by the fault')
+  if (delay) await sleep(delay, undefined, { signal })
+  const headers: Content['headers'] = Object.assign(Object.create(null), message.headersDistinct)
+  let body = replace?.body === undefined ? undefined : Buffer.from(replace.body, 'base64')
+  if (patch?.body)
+    body = Buffer.from(JSON.stringify(mergePatch(jsonOrNull(body ?? (await readBody(message))), JSON.parse(patch.body.value))))
+  if (body) {
+    message.resume()
+    delete headers['transfer-encoding']
+    delete headers['content-encoding']
+    headers['content-length'] = [String(body.length)]
+  }
+  for (const [name, value] of Object.entries(replace?.headers ?? {})) headers[name.toLowerCase()] = [value]
+  for (const [name, value] of patch?.headers ?? []) headers[name.toLowerCase()] = [...(headers[name.toLowerCase()] ?? []), value]
+  return { headers, body: body ? [body] : message }
+}
+
+async function readBody(message: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of message) {
+    size += chunk.length
+    if (size > patchedBytesMax) throw new Error('the body is too large to patch')
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+function jsonOrNull(bytes: Buffer) {
+  try {
+    return JSON.parse(bytes.toString())
+  } catch {
+    return null
+  }
+}

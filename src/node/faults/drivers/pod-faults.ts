@@ -1,0 +1,70 @@
+/** Serves the requests of ../protocol.ts. */
+import { setMaxListeners } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { PodEffect } from '../../../base/pod-effects.js'
+import type { PodNetwork } from '../../network/drivers/pod-network.js'
+import type { PodNetworkConfig } from '../../network/protocol.js'
+import type { FaultRequests } from '../protocol.js'
+import { FaultScope } from './scope.js'
+import { type StressedContainer, stress } from './stress.js'
+import { dropRandomly, isPlainLoss, partition, shape } from './traffic.js'
+
+/** The previous step of a Workflow may still be healing. */
+const handOverMs = 5_000
+
+export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, containerOf: (id: string) => StressedContainer): void {
+  const active = new Map<number, { readonly scope: FaultScope; readonly applied: Promise<void> }>()
+  const claims = new Map<string, FaultScope>()
+
+  async function apply(scope: FaultScope, effect: PodEffect): Promise<void> {
+    if (effect.type === 'stress') return stress(scope, effect.containerIds.map(containerOf), effect.stressors)
+    if (scope.pod.config.hostNetwork) throw new Error('the pod uses hostNetwork, so the fault would affect its whole node')
+    if (effect.type === 'partition') return partition(scope, effect)
+    if (effect.type === 'traffic' && isPlainLoss(effect))
+      return dropRandomly(scope, effect, await network.nodeNamespace(scope.pod.config.node))
+    await claim(claims, scope, effect.type === 'http' ? `HTTP fault on port ${effect.port}` : `${effect.type} fault`)
+    if (effect.type === 'traffic') return shape(scope, effect)
+    if (effect.type === 'http') return (await import('./http.js')).interceptHttp(scope, effect)
+    if (!config.dns) throw new Error('the cluster has no DNS server')
+    return (await import('./dns.js')).interceptDns(scope, effect, config.dns.server)
+  }
+
+  async function heal({ id }: FaultRequests['heal']): Promise<boolean> {
+    const found = active.get(id)
+    if (!found) return false
+    active.delete(id)
+    await found.applied.catch(() => {})
+    await found.scope.close().finally(() => {
+      for (const [key, holder] of claims) if (holder === found.scope) claims.delete(key)
+    })
+    return true
+  }
+
+  async function fault({ id, uid, effect }: FaultRequests['fault']): Promise<boolean> {
+    const pod = network.findPod(uid)
+    if (!pod || (effect.type === 'stress' && effect.containerIds.length === 0)) return false
+    const scope = new FaultScope(id, pod)
+    const { signal } = pod.detached
+    const end = () => heal({ id }).catch(() => {})
+    setMaxListeners(0, signal)
+    signal.addEventListener('abort', end)
+    scope.defer(() => signal.removeEventListener('abort', end))
+    const applied = apply(scope, effect)
+    active.set(id, { scope, applied })
+    await applied.catch(async (error) => {
+      await end()
+      if (!signal.aborted) throw error
+    })
+    return !signal.aborted
+  }
+
+  network.handle({ fault, heal })
+}
+
+/** A pod has one queueing discipline, and one proxy for each port. */
+async function claim(claims: Map<string, FaultScope>, scope: FaultScope, what: string): Promise<void> {
+  const key = `${scope.pod.config.uid} ${what}`
+  for (const deadline = performance.now() + handOverMs; claims.has(key); await sleep(50))
+    if (performance.now() > deadline) throw new Error(`the pod already has another ${what}`)
+  claims.set(key, scope)
+}

@@ -1,0 +1,21 @@
+/** A program that uses `cpu PERCENT` or `memory BYTES`, from its first input until its input ends. The parent is stress.ts. */
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+const periodMs = 100
+const chunkBytes = 4 * 1024 * 1024
+const [kind, amount] = [process.argv[2], Number(process.argv[3])]
+/** Exported, so that it is not collected. */
+export const held: Buffer[] = []
+
+process.stdout.write('ready')
+await once(
+  process.stdin.on('end', () => process.exit()),
+  'data',
+)
+if (kind === 'memory') for (let left = amount; left > 0; left -= chunkBytes) held.push(Buffer.alloc(Math.min(left, chunkBytes), 1))
+while (kind === 'cpu') {
+  const busyMs = (periodMs * amount) / 100
+  for (const end = performance.now() + busyMs; performance.now() < end; );
+  await sleep(periodMs - busyMs)
+}

@@ -1,0 +1,44 @@
+/** Runs stress workers in a container's cgroup, so that they count against its limits and show in its metrics. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readdirSync, writeFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
+import { fileURLToPath } from 'node:url'
+import type { Stressors } from '../../../base/pod-effects.js'
+import type { FaultScope } from './scope.js'
+
+export interface StressedContainer {
+  readonly config: { readonly memoryLimitBytes?: number }
+  readonly group?: { readonly joining: readonly string[] }
+  readonly engine?: { readonly exited: Promise<unknown> }
+}
+
+export async function stress(scope: FaultScope, containers: readonly StressedContainer[], { cpu, memory }: Stressors): Promise<void> {
+  for (const container of containers) {
+    for (let i = 0; cpu && i < cpu.workers; i++) await startWorker(scope, container, ['cpu', cpu.load ?? 100])
+    if (!memory) continue
+    const { workers, size = '100%', oomScoreAdj } = memory
+    const bytes = typeof size === 'number' ? size : ((container.config.memoryLimitBytes ?? totalmem()) * Number.parseInt(size, 10)) / 100
+    for (let i = 0; i < workers; i++) await startWorker(scope, container, ['memory', Math.ceil(bytes / workers)], oomScoreAdj)
+  }
+}
+
+async function startWorker(
+  scope: FaultScope,
+  { group, engine }: StressedContainer,
+  task: [string, number],
+  oomScoreAdj?: number,
+): Promise<void> {
+  if (!group) throw new Error('the container has no cgroup, because this user cannot create cgroups on this machine')
+  const program = fileURLToPath(new URL('./stress-worker.js', import.meta.url))
+  const child = spawn(process.execPath, ['--v8-pool-size=1', program, ...task.map(String)], { stdio: ['pipe', 'pipe', 'ignore'], env: {} })
+  const exited = once(child, 'exit').catch(() => {})
+  const stop = (): unknown => child.kill('SIGKILL') && exited
+  scope.defer(stop)
+  void engine?.exited.then(stop)
+  // It joins after its start, so that Node's own memory is not charged to the container.
+  await Promise.race([once(child.stdout, 'data'), exited])
+  for (const thread of readdirSync(`/proc/${child.pid}/task`)) for (const file of group.joining) writeFileSync(file, thread)
+  if (oomScoreAdj) writeFileSync(`/proc/${child.pid}/oom_score_adj`, String(oomScoreAdj))
+  child.stdin.on('error', () => {}).write('start')
+}

@@ -1,0 +1,9 @@
+/** The requests for faults inside pods. They are served on the pod network's socket. */
+import type { PodEffect } from '../../base/pod-effects.js'
+
+export interface FaultRequests {
+  /** Responds with false if the pod is not running. The fault ends with the pod's sandbox at the latest. */
+  readonly fault: { readonly id: number; readonly uid: string; readonly effect: PodEffect }
+  /** Responds with false for an unknown id. */
+  readonly heal: { readonly id: number }
+}

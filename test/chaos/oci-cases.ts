@@ -1,0 +1,95 @@
+/** Run by oci.test.ts: the network faults as an ordinary user, and those that need cgroups as root. */
+import t from 'tap'
+import { parsePlan } from '../../src/chaos/parse-plan.js'
+import { openImageStore } from '../../src/index.js'
+import { startCluster } from '../support/cluster.js'
+import { eventually, pod, readinessProbe } from '../support/network-cluster.js'
+import { mesh } from './support.js'
+
+await (await openImageStore()).import(process.env.ARCHIVE)
+const cluster = await startCluster(t, { runtime: 'oci', nodes: 1, replicas: 1 })
+const isRoot = process.getuid() === 0
+const serve = `cd /tmp; echo -n '{"a":1}' >index.html; echo -n two >two; head -c 300000 /dev/zero >big; exec httpd -f`
+const container = { image: 'busybox', command: ['sh', '-c', serve], readinessProbe: { ...readinessProbe, failureThreshold: 1000 } }
+const names = isRoot ? ['web'] : ['web', 'client', 'other']
+const waitFor = (name, condition) => cluster.waitFor(`pod/${name}`, condition, { timeoutMs: 120_000 })
+await cluster.apply(names.map((name) => pod(name, container)))
+const [
+  {
+    status: { podIP },
+  },
+] = await Promise.all(names.map((name) => waitFor(name, 'Ready')))
+
+const test = (name, body) => t.test(name, { timeout: 300_000 }, body)
+const sh = async (name, script) => (await cluster.client.exec(`pod/${name}`, ['sh', '-c', `exec 2>&1; ${script}`])).stdout
+const get = (from, path = '', seconds = 25) => sh(from, `timeout ${seconds} wget -qO- ${podIP}/${path} || echo failed`)
+const app = (name) => ({ mode: 'all', selector: { labelSelectors: { app: name } } })
+const page = '{"a":1}'
+
+async function under(kind, spec, action) {
+  const { id } = await cluster.chaos.inject(parsePlan(mesh(kind, { ...app('web'), ...spec })).steps[0].fault)
+  return action().finally(() => cluster.chaos.heal(id))
+}
+
+function networkCases() {
+  test('NetworkChaos affects only the traffic to its target', async (t) => {
+    const both = () => Promise.all([get('client', 'big', 1), get('other')])
+    for (const spec of [
+      { action: 'partition' },
+      { action: 'partition', direction: 'from' },
+      { action: 'loss', loss: { loss: '99.99' }, direction: 'both' },
+      { action: 'bandwidth', bandwidth: { rate: '1kbps', limit: 3000, buffer: 2000 } },
+    ]) {
+      t.match(await under('NetworkChaos', { ...spec, target: app('client') }, both), [/failed\n$/, page], spec.action)
+      t.equal((await get('client', 'big')).length, 300_000, 'healed')
+    }
+    const toPort = (port, seconds) =>
+      under('NetworkChaos', { ...app('client'), action: 'partition', externalTargets: [`${podIP}/32:${port}`] }, () =>
+        get('client', '', seconds),
+      )
+    t.match([await toPort(80, 1), await toPort(81)], [/failed/, page])
+    const delayed = under('NetworkChaos', { action: 'delay', delay: { latency: '3s', jitter: '1ms' } }, () => get('client', '', 1))
+    t.match(await delayed.catch(String), /failed\n$|the kernel lacks sch_netem/, 'delay works or names what is missing')
+  })
+
+  test("HTTPChaos acts on the pod's port", async (t) => {
+    const http = (spec, action = () => get('client')) => under('HTTPChaos', { target: 'Request', port: 80, ...spec }, action)
+    t.match(await http({ abort: true, path: '/t*' }, () => Promise.all([get('client', 'two'), get('client')])), [/failed/, page])
+    t.match(await http({ delay: '1m' }, () => get('client', '', 1)), /failed/)
+    t.equal(await http({ replace: { path: '/two' } }), 'two')
+    t.match(await http({ target: 'Response', code: 200, replace: { code: 503 } }), /503/)
+    t.equal(await http({ target: 'Response', patch: { body: { type: 'JSON', value: '{"b":2}' } } }), '{"a":1,"b":2}')
+    t.equal(await get('client'), page)
+  })
+
+  test('DNSChaos falsifies only the matching names', async (t) => {
+    const lookup = (name) => sh('web', `nslookup -type=a ${name}`)
+    const real = 'kubernetes.default.svc.cluster.local'
+    const found = /Name:.*\nAddress: \d/
+    t.match(await under('DNSChaos', { action: 'error', patterns: ['kube?netes.*'] }, () => lookup(real)), /SERVFAIL/)
+    const { spec } = await cluster.client.get('service/kubernetes')
+    t.match(
+      await under('DNSChaos', { action: 'random', patterns: ['shop.test'] }, () => Promise.all([lookup('shop.test'), lookup(real)])),
+      [found, `Address: ${spec.clusterIP}\n`],
+    )
+    t.match(await lookup(real), found)
+  })
+}
+
+function containerCases() {
+  test("StressChaos is charged to the container's cgroup", async (t) => {
+    const memory = () => sh('web', 'cd /sys/fs/cgroup; cat memory.current memory/memory.usage_in_bytes 2>/dev/null')
+    await under('StressChaos', { stressors: { cpu: { workers: 1, load: 10 }, memory: { workers: 1, size: '110MB' } } }, () =>
+      eventually(t, memory, /^1\d{8}\n/, 'in use'),
+    )
+    await eventually(t, memory, /^\d{1,8}\n/, 'freed')
+  })
+
+  test('pod-failure kills real containers', async (t) => {
+    await under('PodChaos', { action: 'pod-failure' }, () => waitFor('web', 'Ready=False'))
+    t.match((await waitFor('web', 'Ready')).status.containerStatuses, [{ restartCount: 1, lastState: { terminated: { exitCode: 137 } } }])
+  })
+}
+
+if (isRoot) containerCases()
+else networkCases()
