@@ -1,5 +1,6 @@
 /** Reduces an object to the fields that two correct runs should agree on. */
 import type { KubeObject } from '../api/meta/object.js'
+import { withoutGenerated } from '../chaos/invariants/kubernetes/generated-values.js'
 import { defaultMask } from '../chaos/invariants/kubernetes/same-end-state.js'
 import { groupKindOf } from '../chaos/invariants/world.js'
 import { matchesGlob } from '../kernel/faults.js'
@@ -19,17 +20,16 @@ const ignoredKinds = new Set([
 ])
 const bookkeeping =
   /^(apiVersion|kind|metadata\.(name|namespace|generateName|uid|creationTimestamp|managedFields))$|(resourceVersion|\.generation)$/i
-const uids = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
-const times = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)?/g
 
-export function createFieldReader(ignore: readonly string[]): FieldReader {
+/** With `exact`, uids, times and whole conditions are kept. That suits comparing versions of an object within one run. */
+export function createFieldReader(ignore: readonly string[], { exact = false } = {}): FieldReader {
   const rules = ignore.map((rule) => rule.split(/:(.*)/))
   const cache = new WeakMap<KubeObject, Fields | undefined>()
   function read(object: KubeObject): Fields | undefined {
     const paths = rules.filter(([kind = '']) => matchesGlob(kind, object.kind)).map(([, path = '*']) => path)
     if (paths.includes('*') || isDerived(object)) return undefined
     // The default mask describes what Kubernetes assigns. In a custom resource, the same paths are the operator's work.
-    return flatten(object, object.apiVersion.includes('.') ? paths : [...paths, ...defaultMask.paths])
+    return flatten(object, object.apiVersion.includes('.') ? paths : [...paths, ...defaultMask.paths], exact)
   }
   return (object) => {
     if (!cache.has(object)) cache.set(object, read(object))
@@ -56,13 +56,15 @@ function isDerived(object: KubeObject): boolean {
   )
 }
 
-function flatten(object: KubeObject, ignored: readonly string[]): Fields {
+function flatten(object: KubeObject, ignored: readonly string[], exact: boolean): Fields {
   const fields = new Map<string, string>()
   function visit(value: unknown, path: string): void {
     if (value === null || value === undefined || bookkeeping.test(path) || ignored.some((glob) => matchesGlob(glob, path))) return
-    if (typeof value === 'object') for (const [key, item] of entriesOf(value, path)) visit(item, path ? `${path}.${key}` : key)
+    if (typeof value === 'object')
+      for (const [key, item] of exact ? Object.entries(value) : entriesOf(value, path)) visit(item, path ? `${path}.${key}` : key)
+    else if (exact) fields.set(path, JSON.stringify(value))
     else if (path.endsWith('.observedGeneration')) fields.set(path, value === object.metadata.generation ? '"<current>"' : '"<outdated>"')
-    else fields.set(path, JSON.stringify(value).replace(uids, '<uid>').replace(times, '<time>'))
+    else fields.set(path, JSON.stringify(withoutGenerated(value)))
   }
   visit(object, '')
   return fields

@@ -64,7 +64,7 @@ async function prepare(cluster: Cluster, settings: Settings, workload: Workload,
   const system = internals.get(cluster)
   assert(system !== undefined, 'the cluster has started')
   const read = createFieldReader(settings.ignore)
-  const observer = new Observer(system, clock, read)
+  const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }))
   const operator = new Operator(cluster, system, settings, observer)
   await settings.setup?.(cluster)
   await operator.install()

@@ -1,7 +1,9 @@
 /** Carries out one point. A run calls these hooks and waits for them, so a fault lands at an exact place without timing. */
 import { CodedError } from '../base/errors.js'
+import type { RequestSelector } from '../chaos/faults/api.js'
 import type { Plan } from '../chaos/plan.js'
 import type { ChaosResult } from '../chaos/result.js'
+import { isOfResource } from './observer.js'
 import { type Recording, selects } from './points.js'
 import type { ClientRequest } from './requests.js'
 import { type Testbed, untilIdle } from './testbed.js'
@@ -26,7 +28,7 @@ export interface RunControl extends Recording {
   /** Records that the fault has acted. */
   acted(message: string): void
   /** Injects an API fault for the operator's requests. Returns a function that heals it; the end of the run also does. */
-  inject(fault: object, verb: string): Promise<() => Promise<void>>
+  inject(fault: object, requests: RequestSelector): Promise<() => Promise<void>>
   /** The run waits for this before the next one starts. */
   track(work: Promise<unknown>): void
 }
@@ -34,7 +36,7 @@ export interface RunControl extends Recording {
 export function createInjector(plan: HuntPlan | Plan, run: RunControl): Injector {
   if (!('point' in plan)) return chaosPlan(plan, run)
   const { point } = plan
-  if (point.fault === 'stale-view') return staleView(point.change, run)
+  if (point.fault === 'stale-view') return staleView(point.change, point.resources, run)
   return point.fault === 'missed-event' ? missedEvents(point.change, point.through, run) : writeFault(point, run)
 }
 
@@ -69,17 +71,20 @@ function writeFault(point: WritePoint, run: RunControl): Injector {
 }
 
 /** After the workload, the operator restarts against a lagging API server, which then catches up. */
-function staleView(number: number, run: RunControl): Injector {
-  const { operator, observer, settings } = run.testbed
+function staleView(number: number, resources: 'all' | 'changed', run: RunControl): Injector {
+  const { operator, observer, settings, read } = run.testbed
   return {
     async afterWorkload() {
       const change = run.changes[number - 1]
-      const events = observer.events.slice(change?.offset, run.changes[number]?.offset).map(({ object }) => object.metadata)
-      const firsts = change?.names.map((name) => events.find((metadata) => !name || metadata.name === name)) ?? []
-      const revision = Math.max(0, ...firsts.map((metadata) => Number(metadata?.resourceVersion ?? 0)))
-      if (revision === 0) return
-      const heal = await run.inject({ type: 'view-frozen', revision }, 'read')
-      run.acted(`Killed the operator. Its cached reads now show the state right after change ${number}`)
+      const events = observer.events.slice(change?.offset, run.changes[number]?.offset).filter(({ object }) => read(object))
+      const firsts = change?.names.flatMap((name) => events.find(({ object }) => !name || object.metadata.name === name) ?? []) ?? []
+      const revision = Math.max(...firsts.map(({ object }) => Number(object.metadata.resourceVersion)))
+      const changed = [...operator.cachedReads.values()].filter((request) => firsts.some((event) => isOfResource(request, event)))
+      const resource = resources === 'all' ? ['*'] : changed.map((request) => request.resource)
+      if (firsts.length === 0 || resource.length === 0) return
+      const heal = await run.inject({ type: 'view-frozen', revision }, { verb: ['read'], resource })
+      const which = resources === 'all' ? '' : ` of ${resource.join(', ')}`
+      run.acted(`Killed the operator. Its cached reads${which} now show the state right after change ${number}`)
       await operator.crash('killed to restart with a stale view')
       await untilStaleWorkIsDone(run, settings.settleMs)
       await heal()
@@ -101,7 +106,7 @@ function missedEvents(first: number, last: number, run: RunControl): Injector {
   let resumed: Promise<void> | undefined
   async function expireWatches(): Promise<void> {
     operator.awaitWatches(operator.watches())
-    const heal = await run.inject({ type: 'view-past' }, 'watch')
+    const heal = await run.inject({ type: 'view-past' }, { verb: ['watch'] })
     await heal()
     await unfreeze?.()
     run.acted("The operator's watches ended with 410 Gone")
@@ -115,7 +120,7 @@ function missedEvents(first: number, last: number, run: RunControl): Injector {
     isActive: () => unfreeze !== undefined && !resumed,
     async beforeChange() {
       if (run.changes.length + 1 !== first) return
-      unfreeze = await run.inject({ type: 'view-frozen' }, 'watch')
+      unfreeze = await run.inject({ type: 'view-frozen' }, { verb: ['watch'] })
       run.acted("The operator's watches stopped delivering events")
       // The workload may be waiting for the operator.
       run.track(resume(2 * settings.settleMs))

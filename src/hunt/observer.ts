@@ -17,7 +17,7 @@ export class Observer {
   /** Since the last clear(). */
   events: StoredEvent[] = []
   /** The last event that changed a compared field. */
-  lastChange: StoredEvent | undefined
+  lastChange: (StoredEvent & { readonly path: string | undefined }) | undefined
   readonly #objects = new Map<string, StoredEvent>()
   readonly #store: StoreClient
   readonly #clock: Clock
@@ -44,7 +44,8 @@ export class Observer {
         if (!decoded) continue
         const event = { ...decoded, key }
         const [previous, fields] = [this.#objects.get(key), read(event.object)]
-        if (fields && (event.type === 'DELETED' || !previous || !isEqual(fields, read(previous.object)))) this.lastChange = event
+        const path = fields && previous && changedPath(fields, read(previous.object))
+        if (fields && (event.type !== 'MODIFIED' || path)) this.lastChange = { ...event, path }
         if (event.type === 'DELETED') this.#objects.delete(key)
         else this.#objects.set(key, event)
         this.events.push(event)
@@ -87,17 +88,19 @@ const storedAs: Readonly<Record<string, string>> = {
   ingresses: 'ingress',
   replicationcontrollers: 'controllers',
   services: 'services/specs',
+  endpoints: 'services/endpoints',
+}
+
+export function isOfResource({ group, resource }: ClientRequest, { key }: StoredEvent): boolean {
+  return key.startsWith(`/registry/${group}/${resource}/`) || key.startsWith(`/registry/${storedAs[resource] ?? resource}/`)
 }
 
 /** Whether the event is about an object that the request addresses. */
-export function concerns({ group, resource, namespace, name }: ClientRequest, { key, object: { metadata } }: StoredEvent): boolean {
-  return (
-    key.includes(`/${group.includes('.') && key.includes(`/${group}/`) ? resource : (storedAs[resource] ?? resource)}/`) &&
-    (!name || name === metadata.name) &&
-    (!metadata.namespace || namespace === metadata.namespace)
-  )
+export function concerns(request: ClientRequest, event: StoredEvent): boolean {
+  const { name, namespace } = event.object.metadata
+  return isOfResource(request, event) && (!request.name || request.name === name) && (!namespace || request.namespace === namespace)
 }
 
-function isEqual(a: Fields, b: Fields | undefined): boolean {
-  return a.size === b?.size && [...a].every(([path, value]) => b.get(path) === value)
+function changedPath(now: Fields, before: Fields = new Map()): string | undefined {
+  return [...now.keys(), ...before.keys()].find((path) => now.get(path) !== before.get(path))
 }

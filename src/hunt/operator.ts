@@ -30,7 +30,8 @@ export class Operator {
   output: string[] = []
   /** Whether the current process has sent a request. */
   isConnected = false
-  hasAllowedStaleReads = false
+  /** By label, the reads that may return an old state. */
+  readonly cachedReads = new Map<string, ClientRequest>()
   hasWatched = false
   /** Requests that RBAC refused. */
   readonly forbidden = new Set<string>()
@@ -172,7 +173,7 @@ export class Operator {
     const request = classify(raw)
     if (!this.isConnected) this.awaitWatches(this.startupWatches ?? [])
     this.isConnected = true
-    this.hasAllowedStaleReads ||= request.allowsStale
+    if (request.allowsStale) this.cachedReads.set(request.label, request)
     this.hasWatched ||= request.verb === 'watch'
     this.#open.add(request)
     try {

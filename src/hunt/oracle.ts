@@ -17,7 +17,6 @@ interface Group {
 }
 
 const absent: Group = { count: 0, fields: new Map() }
-const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('.') + 1)
 const keysOf = (maps: readonly ReadonlyMap<string, unknown>[]): string[] => [...new Set(maps.flatMap((map) => [...map.keys()]))]
 const withName = ({ kind, metadata }: KubeObject, name: string): string => describeObject({ kind, metadata: { ...metadata, name } })
 const deletions = ({ deleted }: State, id: string): number => deleted.filter((object) => describeObject(object) === id).length
@@ -81,7 +80,7 @@ export class Oracle {
     for (const path of keysOf(samples)) {
       const values = samples.map((fields) => fields.get(path))
       // A key that only one run has is probably generated, so other runs will have new ones.
-      if (values.filter(Boolean).length === 1) this.varying.add(`${id}: ${parentOf(path)}*`)
+      if (values.filter(Boolean).length === 1) this.varying.add(`${id}: ${patternOf(path, samples)}`)
       if (new Set(values).size > 1) this.varying.add(`${id}: ${path}`)
     }
   }
@@ -92,7 +91,7 @@ export class Oracle {
     return keysOf([...samples, found]).flatMap((path) => {
       const [values, actual] = [samples.map((fields) => fields.get(path)), found.get(path)]
       const expected = values.find(Boolean)
-      if (values.includes(actual) || (actual && this.varying.has(`${id}: ${expected ? path : `${parentOf(path)}*`}`))) return []
+      if (values.includes(actual) || (actual && this.varying.has(`${id}: ${expected ? path : patternOf(path, samples)}`))) return []
       return [{ path, ...(expected ? { expected } : {}), ...(actual ? { actual } : {}) }]
     })
   }
@@ -115,6 +114,18 @@ export class Oracle {
     const anonymous = withName(object, '*')
     return object.metadata.generateName || this.#randomNames.has(anonymous) ? anonymous : id
   }
+}
+
+/** Replaces the first key that not all runs have with `*`. */
+function patternOf(path: string, samples: readonly Fields[]): string {
+  const keys = path.split('.')
+  const isShared = (prefix: string): boolean => samples.every((fields) => [...fields.keys()].some((one) => one.startsWith(prefix)))
+  return keys
+    .with(
+      keys.findIndex((_, i) => !isShared(`${keys.slice(0, i + 1).join('.')}.`)),
+      '*',
+    )
+    .join('.')
 }
 
 function merge(all: readonly Fields[]): Fields {

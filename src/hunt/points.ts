@@ -69,7 +69,8 @@ function viewPlans(changes: readonly Change[]): HuntPlan[] {
     const what = `"${description}" (change ${change})`
     const through = 1 + changes.findIndex((later, j) => j > i && later.names.some((name) => names.includes(name)))
     return [
-      plan(`Restart with a stale view from ${what}`, { fault: 'stale-view', change }),
+      plan(`Restart with a stale view from ${what}`, { fault: 'stale-view', change, resources: 'all' }),
+      plan(`Restart with one stale cache from ${what}`, { fault: 'stale-view', change, resources: 'changed' }),
       plan(`Missed events of ${what}`, { fault: 'missed-event', change, through: change }),
       ...(through > 0 ? [plan(`Missed events from ${what} through change ${through}`, { fault: 'missed-event', change, through })] : []),
     ]
@@ -88,13 +89,14 @@ export async function readPlan(given: string | object): Promise<HuntPlan | Plan>
 
 function problemOf(point: unknown): string | undefined {
   if (!isRecord(point)) return 'point must be an object'
-  const { fault, change, request, object = '', occurrence, through } = point
+  const { fault, change, request, object = '', occurrence, through, resources } = point
   const isAtLeast = (value: unknown, min: number): boolean => Number.isInteger(value) && Number(value) >= min
   const isWrite = writeFaults.some((one) => one === fault)
   const valid: Record<string, boolean> = {
     fault: isWrite || fault === 'stale-view' || fault === 'missed-event',
     change: isAtLeast(change, isWrite ? 0 : 1),
     ...(isWrite && { request: typeof request === 'string', object: typeof object === 'string', occurrence: isAtLeast(occurrence, 1) }),
+    ...(fault === 'stale-view' && { resources: resources === 'all' || resources === 'changed' }),
     ...(fault === 'missed-event' && { through: isAtLeast(through, Number(change)) }),
   }
   const wrong = Object.keys({ ...valid, ...point }).find((name) => valid[name] !== true)

@@ -1,4 +1,5 @@
 /** Classifies the API requests of the operator and of a workload command. */
+import type { KubeObject } from '../api/meta/object.js'
 import { type RequestInfo, requestInfo } from '../apiserver/pipeline/router.js'
 import type { ApiRequest } from '../apiserver/protocol.js'
 
@@ -20,6 +21,10 @@ const decoder = new TextDecoder()
 
 export const objectId = ({ namespace, name }: { readonly namespace?: string | undefined; readonly name: string }): string =>
   name && namespace ? `${namespace}/${name}` : name
+
+/** A generated name is shown as PREFIX*, since it differs in every run. */
+export const stableId = ({ metadata }: KubeObject): string =>
+  objectId(metadata.generateName ? { ...metadata, name: `${metadata.generateName}*` } : metadata)
 
 export function classify({ method, path, headers, body }: ApiRequest): ClientRequest {
   const [pathname = '', search] = path.split(/\?(.*)/)

@@ -3,6 +3,7 @@ import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame } from '../apiserver/protocol.js'
 import { joinBytes } from '../base/bytes.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
+import type { RequestSelector } from '../chaos/faults/api.js'
 import { createMonitor } from '../chaos/invariants/monitor.js'
 import type { Plan } from '../chaos/plan.js'
 import { createInjector, type Injector, type RunControl } from './injectors.js'
@@ -10,7 +11,7 @@ import { concerns } from './observer.js'
 import { type OperatorListener, operatorName } from './operator.js'
 import type { Oracle, State } from './oracle.js'
 import type { Change, Write } from './points.js'
-import { type ClientRequest, objectId } from './requests.js'
+import { type ClientRequest, objectId, stableId } from './requests.js'
 import { type Testbed, untilIdle } from './testbed.js'
 import type { Difference, Failure, HuntPlan, TimelineEntry } from './types.js'
 import type { Step } from './workload.js'
@@ -214,7 +215,7 @@ export class Run implements RunControl, OperatorListener {
     const isOwn = ({ metadata }: KubeObject): boolean => request.verb !== 'create' || !body || body.includes(metadata.uid ?? '')
     const event = status < 300 ? observer.events.slice(offset).find((one) => concerns(request, one) && isOwn(one.object)) : undefined
     const object = event ? objectId(event.object.metadata) : request.object
-    if (event && read(event.object)) this.writes.push({ change, request, object })
+    if (event && read(event.object)) this.writes.push({ change, request, object: stableId(event.object) })
     if ((event && read(event.object)) || status >= 300) this.#record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
     await this.#injector.afterWrite?.(request, status)
     return frames
@@ -238,9 +239,9 @@ export class Run implements RunControl, OperatorListener {
     this.#record('fault', message)
   }
 
-  async inject(fault: object, verb: string): Promise<() => Promise<void>> {
+  async inject(fault: object, requests: RequestSelector): Promise<() => Promise<void>> {
     const { chaos } = this.testbed.cluster
-    const { id } = await chaos.inject({ ...fault, requests: { actor: [operatorName], verb: [verb] } })
+    const { id } = await chaos.inject({ ...fault, requests: { actor: [operatorName], ...requests } })
     this.#faults.add(id)
     return async () => {
       if (this.#faults.delete(id)) await chaos.heal(id)

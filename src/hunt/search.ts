@@ -84,10 +84,13 @@ export class Search {
   #plans(): HuntPlan[] {
     const { operator, settings } = this.#testbed
     const faults = new Set(settings.faults)
-    if (!operator.hasAllowedStaleReads && faults.delete('stale-view'))
+    if (operator.cachedReads.size === 0 && faults.delete('stale-view'))
       this.#notes.push('No stale-view points: the operator made no get or list with resourceVersion=0.')
     if (!operator.hasWatched && faults.delete('missed-event')) this.#notes.push('No missed-event points: the operator opened no watch.')
-    return plansOf(this.#references, [...faults])
+    // With a single cache, both kinds of stale view are the same.
+    const isRedundant = ({ point }: HuntPlan): boolean =>
+      'resources' in point && point.resources === 'changed' && operator.cachedReads.size === 1
+    return plansOf(this.#references, [...faults]).filter((plan) => !isRedundant(plan))
   }
 
   async #test(plan: HuntPlan | Plan): Promise<Omit<PointResult, keyof Title>> {

@@ -62,7 +62,7 @@ async function pingActors({ system: { supervisor }, observer }: Testbed): Promis
   await observer.catchUp()
 }
 
-function notSettled({ operator, observer: { lastChange, events }, settings, read }: Testbed, began: number): CodedError {
+function notSettled({ operator, observer: { lastChange }, settings }: Testbed, began: number): CodedError {
   const limit = formatDuration(settings.timeoutMs)
   if (!operator.isConnected)
     return new CodedError(
@@ -71,8 +71,7 @@ function notSettled({ operator, observer: { lastChange, events }, settings, read
     )
   if (!lastChange || lastChange.timeMs < began + settings.timeoutMs / 2)
     return new CodedError('NotSettled', `The operator did not settle within ${limit}: it keeps computing or sending requests`)
-  const before = events.slice(0, events.indexOf(lastChange)).findLast(({ key }) => key === lastChange.key)
-  const [path] = [...(read(lastChange.object) ?? [])].find(([path, value]) => before && read(before.object)?.get(path) !== value) ?? []
+  const { path } = lastChange
   const rule = `${lastChange.object.kind}${path ? `:${path}` : ''}`
   return new CodedError(
     'NotSettled',

@@ -71,7 +71,8 @@ export interface WritePoint {
 }
 
 export type ViewPoint =
-  | { readonly fault: 'stale-view'; readonly change: number }
+  /** Watch caches lag independently. With 'changed', only the resource types of the change are stale. */
+  | { readonly fault: 'stale-view'; readonly change: number; readonly resources: 'all' | 'changed' }
   | { readonly fault: 'missed-event'; readonly change: number; readonly through: number }
 
 export interface HuntPlan {

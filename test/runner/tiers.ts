@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 
 /** Path prefixes of the full tier: files that are slow or need more than Node. They start in this order, so the longest come first. */
-const full = ['sim/mutants', 'conformance/', 'package/', 'docs/']
+const full = ['sim/mutants', 'conformance/', 'package/', 'docs/', 'hunt/planted', 'hunt/operator']
 
 export function selectFiles(root: string, tier: string, prefixes: readonly string[]): string[] {
   if (tier !== 'quick' && tier !== 'full') throw new Error(`Unknown tier "${tier}": use quick or full`)

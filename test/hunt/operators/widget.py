@@ -5,6 +5,7 @@ import json
 import os
 import ssl
 import sys
+from datetime import datetime
 
 BUG = sys.argv[1] if len(sys.argv) > 1 else None
 WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
@@ -51,7 +52,9 @@ def reconcile(widget):
     name, uid = widget["metadata"]["name"], widget["metadata"]["uid"]
     if ensure_secret(name, uid) or BUG != "half-created":
         call("POST", CONFIG_MAPS, {"metadata": {"name": name, "labels": {"widget": name}}}, tolerate=409)
-    if "status" not in widget and uid not in reported:
+    if BUG == "hot-loop":
+        call("PUT", f"{WIDGETS}/{name}/status", {**widget, "status": {"seen": datetime.utcnow().isoformat() + "Z"}})
+    elif "status" not in widget and uid not in reported:
         if BUG == "dropped-conflict":
             reported.add(uid)
         # The event of the conflicting write brings another attempt.

@@ -1,0 +1,32 @@
+import t from 'tap'
+import { htmlReport, hunt } from '../../src/hunt/hunt.js'
+import { base } from './fixtures.js'
+
+const planOf = (point) => ({ plan: { kind: 'HuntPlan', point } })
+
+for (const [options, code, message] of [
+  [{ command: 'operator' }, 'InvalidOption', /command must be a list/],
+  [{ budget: 5 }, 'InvalidOption', /unknown option "budget"/],
+  [{ settleMs: 0 }, 'InvalidOption', /settleMs must be/],
+  [{ faults: ['crash'] }, 'InvalidOption', /crash-after/],
+  [{ ignore: ['status.count'] }, 'InvalidOption', /Kind:field/],
+  [{ cluster: { dataDir: 'data' } }, 'InvalidOption', /dataDir/],
+  [{ workload: 'absent.yaml' }, 'FileUnusable', /absent.yaml/],
+  [{ workload: base.manifests }, 'InvalidWorkload', /expected a list/],
+  [{ workload: [{ wait: 'pod/a', until: 'Ready' }] }, 'InvalidWorkload', /step 1 .* found {until, wait}/],
+  [{ workload: [{ delete: 'pod/a', timeout: 'soon' }] }, 'InvalidWorkload', /timeout must be/],
+  [planOf({ fault: 'conflict', change: 1 }), 'InvalidPlan', /point.request is missing/],
+  [planOf({ fault: 'stale-view', change: 1, resources: 'all', through: 2 }), 'InvalidPlan', /through is not a field/],
+])
+  await t.rejects(hunt({ ...base, command: ['true'], ...options }), { code, message }, String(message))
+
+t.test("the HTML report escapes the operator's text", async (t) => {
+  const x = '<script>'
+  const differences = [{ object: x, type: 'changed', fields: [{ path: x, expected: x, actual: x }] }]
+  const timeline = [{ atMs: 0, source: 'fault', message: x }]
+  const findings = [{ description: x, differences, failures: [{ check: x, message: x }], timeline, output: [x], plan: { x } }]
+  const points = [{ fault: 'conflict', outcome: 'unconfirmed', description: x, symptoms: [x] }]
+  const html = htmlReport({ verdict: 'failed', command: [x], findings, points, varying: [x], notes: [x], durationMs: 1 })
+  t.notMatch(html, x)
+  t.match(html, '&lt;script&gt;')
+})

@@ -1,0 +1,52 @@
+/** The operator as an external actor, and operators that cannot be tested. */
+import { execFileSync } from 'node:child_process'
+import t from 'tap'
+import { hunt, textReport } from '../../src/hunt/hunt.js'
+import { until } from '../support/cluster.js'
+import { base, needsPython, python, widget } from './fixtures.js'
+
+t.setTimeout(1_200_000)
+const small = { ...base, command: python, workload: [{ apply: widget }] }
+const elsewhere = [{ apply: widget, namespace: 'kube-public' }]
+
+for (const [title, options, code, message] of [
+  ['does not exist', { command: ['./no-such-operator'] }, 'OperatorFailed', /could not be run.*ENOENT/],
+  ['exits', { command: ['sh', '-c', 'echo bad flag; exit 3'] }, 'OperatorFailed', /exited with code 3.*bad flag/s],
+  ['never connects', { command: ['sleep', '600'], timeoutMs: 300 }, 'OperatorFailed', /no API request/],
+  ['never writes', { workload: elsewhere }, 'NoWrites', /changed no object/],
+  ['never settles', { command: [...python, 'hot-loop'], timeoutMs: 8_000 }, 'NotSettled', /Widget:status.seen/],
+  ['lacks permissions', { serviceAccount: 'default', timeoutMs: 5_000 }, 'NotSettled', /Forbidden requests: list widgets/],
+])
+  t.test(`an operator that ${title} is an error`, { ...needsPython }, (t) => t.rejects(hunt({ ...small, ...options }), { code, message }))
+
+t.test('a hunt that runs out of time does not pass', { ...needsPython }, async (t) => {
+  const result = await hunt({ ...small, budgetMs: 1 })
+  t.match(textReport(result), /12 of 12 points untested.*inconclusive/s)
+})
+
+t.test('the operator can be listed, paused, killed and traced, and an abort ends it', { ...needsPython }, async (t) => {
+  const stop = new AbortController()
+  t.teardown(() => stop.abort())
+  let cluster = null
+  const setup = (started) => (cluster = started)
+  const hunting = hunt({ ...small, workload: [{ wait: 'widget/never', for: 'exists' }], signal: stop.signal, setup }).catch(
+    (error) => error,
+  )
+  const pidOf = async () => (await cluster?.actors())?.find(({ name }) => name === 'operator')?.details?.pid
+  await until('the operator runs', pidOf)
+  const pid = await pidOf()
+  const isStopped = () => execFileSync('ps', ['-o', 'stat=', '-p', pid]).includes('T')
+  const { id } = await cluster.chaos.inject({ type: 'pause', actors: ['operator'] })
+  await until('the process is stopped', isStopped)
+  await cluster.chaos.heal(id)
+  await until('the process continues', () => !isStopped())
+
+  const trace = cluster.trace({ signal: stop.signal })
+  await cluster.kill('operator')
+  for await (const record of trace) if (['"operator', '"apiserver', 'open'].every((word) => JSON.stringify(record).includes(word))) break
+  const next = await pidOf()
+  t.ok(next > 0 && next !== pid, 'a new process sends requests')
+  stop.abort()
+  t.equal((await hunting).code, 'Aborted')
+  for (const one of [pid, next]) t.throws(() => process.kill(one, 0), { code: 'ESRCH' })
+})
