@@ -71,6 +71,7 @@ function podLevelResize(rest: PodSpec, was: PodSpec): FieldError[] {
   if (was.resources && !rest.resources) return [forbiddenField(path, 'pod-level resources cannot be removed')]
   const errors = was.resources ? kept(rest.resources, was.resources, path, 'pod-level resource') : []
   rest.resources = withoutCompute(rest.resources, was.resources)
+  if (!was.resources && amounts(rest.resources) === 0 && !rest.resources?.claims?.length) delete rest.resources
   return same(rest.resources, was.resources)
     ? errors
     : [...errors, forbiddenField(specPath, 'only cpu and memory resources are mutable at pod-level')]
