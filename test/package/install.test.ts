@@ -18,6 +18,7 @@ t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
 
 /** Runs a command with `node` first on PATH. Resolves to its output, and rejects with it on failure. */
 function run(node, cwd, command, ...args) {
+  if (!cwd) throw new Error('The installation failed')
   const inherited = Object.entries(process.env).filter(([name]) => !/^(GIT_|TAP|NODE_OPTIONS|npm_config_local_prefix)/.test(name))
   const env = {
     ...Object.fromEntries(inherited),
@@ -62,7 +63,7 @@ async function packAndInstall(node, repository) {
 let fromGit = ''
 let fromTarball = ''
 
-t.test('both ways install the same files', { timeout: 600_000, bail: true }, async (t) => {
+t.test('both ways install the same files', { timeout: 600_000 }, async (t) => {
   const repository = await createRepository()
   await run(process.execPath, repository, 'npm', 'run', 'prepare')
   t.notOk(existsSync(join(repository, 'dist')), 'the prepare script builds nothing in a clone')
@@ -75,7 +76,7 @@ t.test('both ways install the same files', { timeout: 600_000, bail: true }, asy
   const named = (project) => filesOf(project).filter((file) => !file.includes('commonjs/'))
   t.same(named(fromGit).sort(), named(fromTarball).sort())
   t.notOk(filesOf(fromGit).find((file) => /\.map$|^dist\/test/.test(file)))
-  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const { exports } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8'))
   const targets = (entry) => (typeof entry === 'string' ? [entry] : Object.values(entry).flatMap(targets))
   for (const target of [...targets(exports), 'dist/src/api/generated/descriptions.json.gz'])
     t.ok(existsSync(join(fromGit, 'node_modules/troupe', target)), target)
@@ -85,12 +86,12 @@ for (const [title, node] of Object.entries({ 'this Node': process.execPath, 'the
   const skip = !node && 'a second Node is missing: export TROUPE_OTHER_NODE=/path/to/node24/bin/node'
   t.test(`the command, and the test runners with fake timers, on ${title}`, { skip, timeout: 600_000 }, async (t) => {
     const [up, nodeTest, jest, vitest] = await Promise.all([
-      run(node, fromGit, 'node_modules/.bin/troupe', 'up', '--nodes=0', '--', 'sh', '-c', 'cat "$KUBECONFIG"'),
+      run(node, fromGit, 'node_modules/.bin/troupe', 'up', '--nodes=0', '--', 'sh', '-c', 'grep https: "$KUBECONFIG"'),
       run(node, fromGit, 'node', '--test', 'node.test.mjs'),
       run(node, fromTarball, tool('jest'), 'jest.test'),
       run(node, fromTarball, tool('vitest'), 'run', 'vitest.test'),
     ])
-    t.match(up, /server: "?https:/)
+    t.match(up, /"server": "https:/)
     t.match(nodeTest, /pass 2/)
     t.match(jest, /Tests: +3 passed/)
     t.notMatch(jest, /did not exit/)
@@ -101,6 +102,7 @@ for (const [title, node] of Object.entries({ 'this Node': process.execPath, 'the
 }
 
 t.test('the declarations compile as CommonJS and as ES modules, without skipLibCheck', { timeout: 600_000 }, async (t) => {
+  if (!fromGit) throw new Error('The installation failed')
   const source = `import { createCluster } from 'troupe'
     import { simulate } from 'troupe/sim'
     export const server: Promise<string> = createCluster({ nodes: 1 }).then((cluster) => cluster.server)
