@@ -188,7 +188,10 @@ async function handle(options: PipelineOptions, asked: Asked): Promise<Reply> {
   if (info.type === 'resource' && isNowhere(info, options.registry)) return finish(pageNotFound, jsonEncoding(options), asked, noWarnings)
   const target = resolve(info, incoming.method, options.registry)
   if (!target) return finish(pageNotFound, jsonEncoding(options), asked, noWarnings)
-  if (target.type === 'path') return finish(await options.paths(await callOf(asked, target)), jsonEncoding(options), asked, noWarnings)
+  if (target.type === 'path') {
+    const work = async () => options.paths(await callOf(asked, target))
+    return finish(await (query.has('timeout') ? carriedOut(options, asked, work) : work()), jsonEncoding(options), asked, noWarnings)
+  }
 
   const stream = options.streams(target)
   if (stream) {

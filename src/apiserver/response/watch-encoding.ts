@@ -126,7 +126,11 @@ function eventObject({ type, served }: ServedEvent, kind: Kind, encoding: Encodi
   const { transform } = encoding
   if (type === 'BOOKMARK' && transform?.as === 'Table') {
     const options = { version: transform.version, include: encoding.include, now: encoding.clock.now(), headers: first }
-    return tableOf(kind.strategy, { resourceVersion: served.object.metadata.resourceVersion }, [], options)
+    const { resourceVersion, annotations } = served.object.metadata
+    // Only a row can carry the annotation that ends the initial events. A bookmark has nothing to print in its cells.
+    const { columns, row } = kind.strategy ?? {}
+    const blank = columns && row ? { columns, row: () => columns.map(() => '') } : undefined
+    return tableOf(blank, { resourceVersion }, annotations ? [served] : [], options)
   }
   const text = objectText(served, kind.strategy, encoding, first)
   return encoding.omitsManagedFields ? withoutManagedFields(text) : text
