@@ -2,6 +2,7 @@
 import type { KubeObject } from '../api/meta/object.js'
 import type { ApiFrame } from '../apiserver/protocol.js'
 import { joinBytes } from '../base/bytes.js'
+import { sleep } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { RequestSelector } from '../chaos/faults/api.js'
 import { createMonitor } from '../chaos/invariants/monitor.js'
@@ -17,7 +18,15 @@ import type { Difference, Failure, HuntPlan, TimelineEntry } from './types.js'
 import type { Step } from './workload.js'
 import { runWorkloadCommand } from './workload-command.js'
 
+/** A moment in a run: the number of states checked before it, and the time since the last change. */
+export interface Moment {
+  readonly stage: number
+  readonly afterMs: number
+}
+
 export interface RunOptions {
+  /** The state of this stage is not taken earlier. */
+  readonly lingerUntil?: Moment | undefined
   /** Idle time after which the operator counts as finished. */
   readonly settleMs: number
   /** Absent in a fault-free run. */
@@ -45,6 +54,8 @@ export class Run implements RunControl, OperatorListener {
   readonly failures: Failure[] = []
   differences: Difference[] = []
   output: readonly string[] = []
+  /** What `differences` was computed from. */
+  compared: (Moment & { readonly state: State }) | undefined
   longestPauseMs = 0
   longestStepMs = 0
   /** The number of store events before the fault acted; undefined if it has not. */
@@ -55,6 +66,7 @@ export class Run implements RunControl, OperatorListener {
   readonly #faults = new Set<string>()
   readonly #tracked: Promise<unknown>[] = []
   #began = 0
+  #changedAt = 0
   #exits = 0
   #isRecovering = false
 
@@ -72,6 +84,7 @@ export class Run implements RunControl, OperatorListener {
     observer.clear()
     const initial = observer.objects()
     this.#began = clock.monotonic()
+    this.#changedAt = this.#began
     try {
       await operator.start(this)
       await this.#runWorkload()
@@ -93,7 +106,7 @@ export class Run implements RunControl, OperatorListener {
     if (!symptomCodes.includes(check)) throw error
     if (!this.#options.test) throw operatorError(this.testbed, check, messageOf(error))
     this.failures.push({ check, message: messageOf(error) })
-    if ('steps' in this.testbed.workload) this.differences = this.#compare()
+    if ('steps' in this.testbed.workload) this.#recordDifferences()
   }
 
   /** Stops at the first wrong state, because a later step could hide it. */
@@ -125,6 +138,7 @@ export class Run implements RunControl, OperatorListener {
 
   async #beginChange(description: string, names: readonly string[]): Promise<void> {
     await this.#injector.beforeChange?.()
+    this.#changedAt = this.testbed.clock.monotonic()
     this.changes.push({ description, names, offset: this.testbed.observer.events.length })
     this.#record('workload', `Change ${this.changes.length}: ${description}`)
   }
@@ -151,11 +165,15 @@ export class Run implements RunControl, OperatorListener {
 
   async #checkState(): Promise<boolean> {
     await this.#injector.afterChange?.()
+    const { lingerUntil } = this.#options
+    const { clock } = this.testbed
+    if (lingerUntil?.stage === this.states.length)
+      await sleep(clock, Math.max(0, this.#changedAt + lingerUntil.afterMs - clock.monotonic()), this.signal)
     const wasActive = this.#injector.isActive?.()
     this.longestPauseMs = Math.max(this.longestPauseMs, await untilIdle(this.testbed, () => this.#idleMsNeeded(), this.signal))
     if (!wasActive) {
       this.#isRecovering = false
-      this.differences = this.#compare()
+      this.#recordDifferences()
     }
     this.states.push(this.#state())
     return this.differences.length === 0
@@ -170,6 +188,11 @@ export class Run implements RunControl, OperatorListener {
     const point = 'point' in test.plan ? test.plan.point : undefined
     const isFaultDue = point && 'request' in point && point.change === this.changes.length && this.faultOffset === undefined
     return this.#isRecovering || isFaultDue ? settleMs : 0
+  }
+
+  #recordDifferences(): void {
+    this.compared = { stage: this.states.length, afterMs: this.testbed.clock.monotonic() - this.#changedAt, state: this.#state() }
+    this.differences = this.#compare()
   }
 
   #compare(): Difference[] {

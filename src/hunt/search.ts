@@ -2,7 +2,7 @@
 import type { Plan } from '../chaos/plan.js'
 import { Oracle } from './oracle.js'
 import { plansOf } from './points.js'
-import { operatorError, Run } from './run.js'
+import { type Moment, operatorError, Run } from './run.js'
 import type { Testbed } from './testbed.js'
 import type { Failure, Finding, HuntPlan, HuntProgress, HuntResult, PointResult } from './types.js'
 
@@ -63,9 +63,9 @@ export class Search {
     }
   }
 
-  async #learn(): Promise<void> {
+  async #learn(lingerUntil?: Moment): Promise<void> {
     const isFirst = this.#references.length === 0
-    const run = await new Run(this.#testbed, { settleMs: this.#settleMs * (isFirst ? firstRunFactor : 1) }).execute()
+    const run = await new Run(this.#testbed, { settleMs: this.#settleMs * (isFirst ? firstRunFactor : 1), lingerUntil }).execute()
     if (!run.writes.some(({ change }) => change > 0 || run.changes.length === 0))
       throw operatorError(
         this.#testbed,
@@ -100,21 +100,23 @@ export class Search {
     this.#progress('testing', title)
     let first = await this.#attempt(plan, 1)
     if (!hasActed(first)) first = await this.#attempt(plan, 1)
-    const symptoms = this.#symptoms(first)
+    let symptoms = this.#symptoms(first)
     if (!hasActed(first)) return { outcome: 'not-reached', ...(symptoms.length > 0 && { symptoms }) }
     if (symptoms.length === 0) return { outcome: 'passed' }
-    const key = JSON.stringify(symptoms)
-    const known = this.#known.get(key)
+    const known = this.#known.get(JSON.stringify(symptoms))
     if (known) return { outcome: 'failed', finding: known }
     this.#progress('confirming', title)
-    // One more fault-free run rules out values that drift with time.
-    await this.#learn()
     const second = await this.#attempt(plan, confirmationFactor)
+    // A run with a fault takes longer. An equally long run without one rules out what time alone changes, such as a pod's readiness.
+    await this.#learn(second.compared)
+    for (const run of [first, second]) if (run.compared) run.differences = this.#oracle.compare(run.compared.stage, run.compared.state)
+    symptoms = this.#symptoms(first)
+    if (symptoms.length === 0) return { outcome: 'passed' }
     if (!hasActed(second) || !this.#symptoms(second).some((symptom) => symptoms.includes(symptom)))
       return { outcome: 'unconfirmed', symptoms }
     const { differences, timeline, output } = second
     const finding = this.#findings.push({ ...title, differences, failures: this.#failures(second), timeline, output, plan })
-    this.#known.set(key, finding)
+    this.#known.set(JSON.stringify(symptoms), finding)
     return { outcome: 'failed', finding }
   }
 

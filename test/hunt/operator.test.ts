@@ -24,6 +24,17 @@ t.test('a hunt that runs out of time does not pass', { ...needsPython }, async (
   t.match(textReport(result), /12 of 12 points untested.*inconclusive/s)
 })
 
+t.test('a pod that becomes ready only in the longer run is no finding', { ...needsPython }, async (t) => {
+  const containers = [
+    { name: 'main', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 5, periodSeconds: 1 } },
+  ]
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'slow' }, spec: { containers } }
+  const plan = { name: 'long', duration: '8s', steps: [{ fault: { type: 'pause', actors: ['operator'] }, for: '1s' }] }
+  const result = await hunt({ ...small, workload: [{ apply: [widget, pod] }], plan })
+  t.equal(result.verdict, 'passed', textReport(result))
+  t.ok(result.varying.includes('Pod default/slow: status.containerStatuses.0.ready'))
+})
+
 t.test('the operator can be listed, paused, killed and traced, and an abort ends it', { ...needsPython }, async (t) => {
   const stop = new AbortController()
   t.teardown(() => stop.abort())
