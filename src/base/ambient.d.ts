@@ -40,3 +40,7 @@ interface URLSearchParams {
   toString(): string
 }
 declare var URLSearchParams: { new (init?: string | Record<string, string> | [string, string][]): URLSearchParams }
+interface URL {
+  readonly href: string
+}
+declare var URL: { canParse(url: string): boolean }
