@@ -1,14 +1,14 @@
 /** Runs the user's command as the supervised actor "operator": one process for each incarnation of the actor. */
+
 import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protocol.js'
 import type { Started } from '../cluster/lifecycle.js'
 import type { Cluster } from '../cluster/types.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
-import { type Gateway, openGateway } from './drivers/gateway.js'
-import { type RunningProcess, startProcess } from './drivers/process.js'
 import type { ExternalProtocol } from './external/protocol.js'
 import { isLeaderLock } from './fields.js'
 import type { Observer } from './observer.js'
 import type { Settings } from './options.js'
+import type { Gateway, Launcher, RunningProcess } from './ports.js'
 import { type ClientRequest, classify } from './requests.js'
 
 export const operatorName = 'operator'
@@ -41,6 +41,7 @@ export class Operator {
   readonly #system: Started
   readonly #settings: Settings
   readonly #observer: Observer
+  readonly #launcher: Launcher
   readonly #open = new Set<ClientRequest>()
   #awaited = new Set<string>()
   #awaitedSince = 0
@@ -50,7 +51,8 @@ export class Operator {
   #process: RunningProcess | undefined
   #lives: Promise<void> = Promise.resolve()
 
-  constructor(cluster: Cluster, system: Started, settings: Settings, observer: Observer) {
+  constructor(cluster: Cluster, system: Started, settings: Settings, observer: Observer, launcher: Launcher) {
+    this.#launcher = launcher
     this.#observer = observer
     this.#cluster = cluster
     this.#system = system
@@ -70,7 +72,7 @@ export class Operator {
       }
       this.#headers = { 'impersonate-user': user.name }
     }
-    this.#gateway = await openGateway(this.#system, { name: operatorName, namespace, user, serve: this.#serve.bind(this) })
+    this.#gateway = await this.#launcher.openGateway(this.#system, { name: operatorName, namespace, user, serve: this.#serve.bind(this) })
     this.#system.context.monitor(operatorName, ({ type }) => {
       if (type === 'up')
         this.#lives = this.#lives.then(() => this.#live()).catch((error) => this.#listener?.onExit(`could not be run (${error})`))
@@ -137,7 +139,7 @@ export class Operator {
     if (!incarnation?.isReady || !this.#listener) return
     const actor = this.#system.context.actor<ExternalProtocol>(operatorName)
     const path = this.#gateway?.kubeconfigPath ?? ''
-    const child = startProcess(
+    const child = this.#launcher.startProcess(
       this.#settings.command.map((word) => word.replaceAll('{kubeconfig}', () => path)),
       {
         env: { ...this.#settings.env, KUBECONFIG: path },

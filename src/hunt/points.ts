@@ -1,10 +1,11 @@
 /** Derives the points to test from fault-free runs. The fault patterns are those of Sieve (OSDI 2022) and src/sim/directed. */
+
 import { CodedError } from '../base/errors.js'
 import { parsePlan } from '../chaos/parse-plan.js'
 import type { Plan } from '../chaos/plan.js'
 import { byVariety } from '../sim/directed/variety.js'
-import { readDocument } from './drivers/files.js'
 import { isRecord } from './options.js'
+import type { Files } from './ports.js'
 import type { ClientRequest } from './requests.js'
 import { type HuntFault, type HuntPlan, type Point, type WritePoint, writeFaults } from './types.js'
 
@@ -78,8 +79,8 @@ function viewPlans(changes: readonly Change[]): HuntPlan[] {
 }
 
 /** Reads a finding's plan or a chaos plan. Throws 'InvalidPlan' or 'FileUnusable'. */
-export async function readPlan(given: string | object): Promise<HuntPlan | Plan> {
-  const document = typeof given === 'string' ? await readDocument(given) : given
+export async function readPlan(given: string | object, files: Files): Promise<HuntPlan | Plan> {
+  const document = typeof given === 'string' ? await files.readDocument(given) : given
   if (!isRecord(document) || document['kind'] !== 'HuntPlan') return parsePlan(document)
   const { kind: _, description = 'Replay', point, ...unknown } = document
   const problem = Object.keys(unknown).length > 0 ? `unknown field "${Object.keys(unknown)[0]}"` : problemOf(point)

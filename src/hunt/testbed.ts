@@ -1,4 +1,5 @@
 /** What all runs of a hunt share, and how they wait for the cluster to become idle. */
+
 import { type Clock, sleep } from '../base/clock.js'
 import { CodedError } from '../base/errors.js'
 import { formatDuration } from '../chaos/duration.js'
@@ -10,9 +11,11 @@ import type { FieldReader } from './fields.js'
 import type { Observer } from './observer.js'
 import type { Operator } from './operator.js'
 import type { Settings } from './options.js'
+import type { Launcher } from './ports.js'
 import type { Workload } from './workload.js'
 
 export interface Testbed {
+  readonly launcher: Launcher
   readonly settings: Settings
   readonly workload: Workload
   readonly cluster: Cluster

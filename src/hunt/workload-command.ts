@@ -2,15 +2,13 @@
 import { type ApiFrame, type ApiRequest, userOfActor } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
 import { formatDuration } from '../chaos/duration.js'
-import { openGateway } from './drivers/gateway.js'
-import { startProcess } from './drivers/process.js'
 import { classify } from './requests.js'
 import type { Testbed } from './testbed.js'
 
 const outputLinesMax = 20
 
 export async function runWorkloadCommand(
-  { system, clock, settings }: Testbed,
+  { system, clock, settings, launcher }: Testbed,
   command: readonly string[],
   beforeChange: (description: string, names: readonly string[]) => Promise<void>,
   signal: AbortSignal,
@@ -27,10 +25,10 @@ export async function runWorkloadCommand(
     yield { head }
     for await (const bytes of chunks) yield { bytes }
   }
-  const gateway = await openGateway(system, { name: 'workload', namespace: 'default', user: userOfActor('cluster', ''), serve })
+  const gateway = await launcher.openGateway(system, { name: 'workload', namespace: 'default', user: userOfActor('cluster', ''), serve })
   let output: string[] = []
   const failure = (problem: string) => new CodedError('WorkloadFailed', [`The workload command ${problem}`, ...output].join('\n  '))
-  const child = startProcess(command, {
+  const child = launcher.startProcess(command, {
     // kubectl would otherwise leave a discovery cache in the home directory for each run's port.
     env: { KUBECONFIG: gateway.kubeconfigPath, KUBECACHEDIR: `${system.surroundings.directory}/kubectl-cache` },
     onOutput(lines) {

@@ -1,13 +1,13 @@
 /** Reads and validates a workload. All its files are read once, before the cluster starts. */
+
 import { CodedError } from '../base/errors.js'
 import { parseDuration } from '../chaos/duration.js'
 import { isSame } from '../chaos/invariants/kubernetes/same.js'
-import { readManifests } from '../cluster/drivers/manifests.js'
 import type { Unstructured } from '../cluster/testing/kinds.js'
 import type { ManifestSource, NamespaceOptions } from '../cluster/testing/options.js'
 import type { Cluster } from '../cluster/types.js'
-import { besideFile, readDocument } from './drivers/files.js'
 import { isCommand, isRecord } from './options.js'
+import type { Files } from './ports.js'
 import type { HuntOptions } from './types.js'
 
 export interface Step {
@@ -25,21 +25,21 @@ const stepsMax = 1_000
 const invalid = (origin: string, problem: string): CodedError => new CodedError('InvalidWorkload', `Cannot read ${origin}: ${problem}`)
 const isRef = (value: unknown): value is string => typeof value === 'string' && /^\w[\w.-]*\/[^/\s]+$/.test(value)
 
-export async function readWorkload(given: HuntOptions['workload']): Promise<Workload> {
+export async function readWorkload(given: HuntOptions['workload'], files: Files): Promise<Workload> {
   const file = typeof given === 'string' ? given : undefined
   const origin = file === undefined ? 'the workload' : `"${file}"`
-  const document = file === undefined ? given : await readDocument(file)
+  const document = file === undefined ? given : await files.readDocument(file)
   const { command, steps: list = document } =
     isRecord(document) && Object.keys(document).length === 1 ? document : ({} as Record<string, unknown>)
   if (isCommand(command)) return { command }
   if (!Array.isArray(list) || list.length === 0 || list.length > stepsMax)
     throw invalid(origin, `expected a list of 1 to ${stepsMax} steps, such as "- apply: widget.yaml", or "command: [PROGRAM, ARG]"`)
   const steps: Step[] = []
-  for (const [i, step] of list.entries()) steps.push(await readStep(step, `step ${i + 1} of ${origin}`, file))
+  for (const [i, step] of list.entries()) steps.push(await readStep(step, `step ${i + 1} of ${origin}`, file, files))
   return { steps }
 }
 
-async function readStep(given: unknown, origin: string, file: string | undefined): Promise<Step> {
+async function readStep(given: unknown, origin: string, file: string | undefined, files: Files): Promise<Step> {
   if (!isRecord(given)) throw invalid(origin, 'expected an object with apply, patch, delete or wait')
   const { namespace, timeout, ...fields } = given
   const keys = Object.keys(fields).sort()
@@ -54,8 +54,10 @@ async function readStep(given: unknown, origin: string, file: string | undefined
   const verb = 'apply' in fields ? 'apply' : 'delete'
   const source = fields[verb]
   if (verb === 'delete' && isRef(source) && !/\.(ya?ml|json)$/.test(source)) return { ...deleteStep(source), options }
-  const located = [source].flat().map((part) => (file && typeof part === 'string' && !/\n|: /.test(part) ? besideFile(file, part) : part))
-  const objects = await readManifests(located as ManifestSource)
+  const located = [source]
+    .flat()
+    .map((part) => (file && typeof part === 'string' && !/\n|: /.test(part) ? files.besideFile(file, part) : part))
+  const objects = await files.readManifests(located as ManifestSource)
   if (objects.length === 0) throw invalid(origin, `there is no object to ${verb}`)
   return {
     description: `${verb} ${objects.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name ?? metadata.generateName}`).join(', ')}`,

@@ -66,7 +66,7 @@ const effects = [
   rule(
     'drivers-are-chosen-by-composition-roots',
     'a component names ports; actors/, cluster/ and cli/ choose drivers',
-    { path: '^src/', pathNot: ['/drivers/', '^src/(cluster|cli)/', '^src/hunt/[^/]+$'] },
+    { path: '^src/', pathNot: ['/drivers/', '^src/(cluster|cli)/'] },
     { path: '/drivers/' },
   ),
 ]

@@ -7,25 +7,9 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
 import { connect } from 'node:tls'
-import type { ApiFrame, ApiRequest } from '../../apiserver/protocol.js'
 import { issueByClusterCa } from '../../cluster/drivers/test-certificates.js'
 import type { Started } from '../../cluster/lifecycle.js'
-
-export interface GatewayOptions {
-  readonly name: string
-  /** The default namespace in the kubeconfig. */
-  readonly namespace: string
-  /** The user of exec, attach and port-forward connections, which go straight to the API server. */
-  readonly user: { readonly name: string; readonly groups: readonly string[] }
-  /** Throwing breaks the connection. */
-  serve(request: ApiRequest, signal: AbortSignal): AsyncIterable<ApiFrame>
-}
-
-export interface Gateway {
-  readonly kubeconfigPath: string
-  disconnect(): void
-  close(): void
-}
+import type { Gateway, GatewayOptions } from '../ports.js'
 
 const host = '127.0.0.1'
 /** Above the API server's limit, so that a client normally gets the API server's error. */

@@ -2,21 +2,8 @@
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Readable } from 'node:stream'
+import type { ProcessOptions, RunningProcess } from '../ports.js'
 import { signalGroup } from './signals.js'
-
-export interface ProcessOptions {
-  readonly env: Readonly<Record<string, string>>
-  onOutput(lines: readonly string[]): void
-}
-
-export interface RunningProcess {
-  /** Undefined if the command could not be started. */
-  readonly pid: number | undefined
-  readonly exit: Promise<{ readonly ok: boolean; readonly message: string }>
-  kill(): void
-  /** Whether it is computing or waiting for a CPU. Always false without Linux's /proc. */
-  isRunnable(): boolean
-}
 
 const lineLengthMax = 2_000
 /** A descendant that left the group can hold the output pipes open. */

@@ -1,22 +1,27 @@
 /** troupe/hunt: finds bugs in an unmodified operator by injecting one fault per run. See docs/guides/hunt.md. */
-import { assert } from '../base/assert.js'
-import type { Clock } from '../base/clock.js'
-import { CodedError } from '../base/errors.js'
-import { createCluster, internals } from '../cluster/cluster.js'
-import type { Cluster } from '../cluster/types.js'
-import { createSystemClock } from '../kernel/thread/platform.js'
-import { createFieldReader } from './fields.js'
-import { Observer } from './observer.js'
-import { Operator } from './operator.js'
-import { resolveSettings, type Settings } from './options.js'
-import { readPlan } from './points.js'
-import { Search } from './search.js'
-import type { Testbed } from './testbed.js'
-import type { HuntOptions, HuntResult } from './types.js'
-import { readWorkload, type Workload } from './workload.js'
+import { assert } from '../../base/assert.js'
+import type { Clock } from '../../base/clock.js'
+import { CodedError } from '../../base/errors.js'
+import { createCluster, internals } from '../../cluster/cluster.js'
+import { readManifests } from '../../cluster/drivers/manifests.js'
+import type { Cluster } from '../../cluster/types.js'
+import { createSystemClock } from '../../kernel/thread/platform.js'
+import { createFieldReader } from '../fields.js'
+import { Observer } from '../observer.js'
+import { Operator } from '../operator.js'
+import { resolveSettings, type Settings } from '../options.js'
+import { readPlan } from '../points.js'
+import type { Files, Launcher } from '../ports.js'
+import { Search } from '../search.js'
+import type { Testbed } from '../testbed.js'
+import type { HuntOptions, HuntResult } from '../types.js'
+import { readWorkload, type Workload } from '../workload.js'
+import { besideFile, readDocument } from './files.js'
+import { openGateway } from './gateway.js'
+import { startProcess } from './process.js'
 
-export { htmlReport } from './report-html.js'
-export { textReport } from './report-text.js'
+export { htmlReport } from '../report-html.js'
+export { textReport } from '../report-text.js'
 export type {
   Difference,
   Failure,
@@ -29,7 +34,10 @@ export type {
   PointResult,
   TimelineEntry,
   WorkloadStep,
-} from './types.js'
+} from '../types.js'
+
+const files: Files = { readDocument, readManifests, besideFile }
+const launcher: Launcher = { openGateway, startProcess }
 
 /**
  * Tests an operator on a temporary cluster. Findings are part of the result. If a run without faults does not work, it rejects with
@@ -38,8 +46,8 @@ export type {
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const settings = resolveSettings(options)
   const { manifests = [], signal } = settings
-  const workload = await readWorkload(settings.workload)
-  const plan = settings.plan === undefined ? undefined : await readPlan(settings.plan)
+  const workload = await readWorkload(settings.workload, files)
+  const plan = settings.plan === undefined ? undefined : await readPlan(settings.plan, files)
   const clock = createSystemClock()
   const began = clock.monotonic()
   const cluster = await createCluster({
@@ -65,9 +73,9 @@ async function prepare(cluster: Cluster, settings: Settings, workload: Workload,
   assert(system !== undefined, 'the cluster has started')
   const read = createFieldReader(settings.ignore)
   const observer = new Observer(system, clock, createFieldReader(settings.ignore, { exact: true }))
-  const operator = new Operator(cluster, system, settings, observer)
+  const operator = new Operator(cluster, system, settings, observer, launcher)
   await settings.setup?.(cluster)
   await operator.install()
   system.signal.addEventListener('abort', () => operator.close(), { once: true })
-  return { settings, workload, cluster, system, checkpoint: await cluster.checkpoint(), clock, observer, operator, read }
+  return { settings, workload, cluster, system, checkpoint: await cluster.checkpoint(), clock, observer, operator, read, launcher }
 }
