@@ -115,7 +115,7 @@ class Watch extends Feed<Batch> {
     this.#resourceCache = world.watchCache.resource(settings.kind)
     this.#prefix = prefixOf(settings.kind, settings.namespace)
     const after = settings.initial ? 0 : parseResourceVersion(settings.options.resourceVersion)
-    this.#after = mutated(world.mutants, 'watch-before-its-list') ? Math.max(0, after - 30) : after
+    this.#after = after > 0 && mutated(world.mutants, 'watch-before-its-list') ? Math.max(1, this.#resourceCache.start, after - 30) : after
     const resourceCache = this.#resourceCache
     this.#begin = {
       snapshot: settings.initial ? resourceCache.range(this.#prefix, prefixEnd(this.#prefix)) : [],

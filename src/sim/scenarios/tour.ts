@@ -46,10 +46,15 @@ export const tour: Scenario = {
     const broken = new Promise<never>((_, reject) => {
       fail = reject
     })
+    let hasFailed = false
     // A run that has failed need not go on.
     const observe = (event: Observed): void => {
       const [first] = monitor.observe(event)
-      if (first) fail(new CodedError('Violated', describeViolation(first), { details: { violations: [first] } }))
+      if (!first || hasFailed) return
+      hasFailed = true
+      // A broken watch is often the cause of the violation, so it is reported with it.
+      const violations = [first, ...witnesses.judge().slice(0, 2)]
+      fail(new CodedError('Violated', violations.map(describeViolation).join('\n'), { details: { violations } }))
     }
     const witnesses = callWitnesses(hand, over.signal)
     observeObjects(hand, (event) => {
