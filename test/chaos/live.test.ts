@@ -10,7 +10,7 @@ import { type Api, apiOf, startCluster } from '../support/cluster.js'
 
 t.setTimeout(240_000)
 
-const seconds = Number(process.env['CHAOS_SECONDS'] ?? 6)
+const seconds = Number(process.env['CHAOS_SECONDS'] ?? 15)
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const mine = { userAgent: 'tester' }
 const agent = { 'user-agent': 'tester' }

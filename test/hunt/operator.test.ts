@@ -15,7 +15,7 @@ for (const [title, options, code, message] of [
   ['never connects', { command: ['sleep', '600'], timeoutMs: 300 }, 'OperatorFailed', /no API request/],
   ['never writes', { workload: elsewhere }, 'NoWrites', /changed no object/],
   ['never settles', { command: [...python, 'hot-loop'], timeoutMs: 8_000 }, 'NotSettled', /Widget:status.seen/],
-  ['lacks permissions', { serviceAccount: 'default', timeoutMs: 5_000 }, 'NotSettled', /Forbidden requests: list widgets/],
+  ['lacks permissions', { serviceAccount: 'default', timeoutMs: 5_000 }, 'NoWrites', /Forbidden requests: list widgets/],
 ])
   t.test(`an operator that ${title} is an error`, { ...needsPython }, (t) => t.rejects(hunt({ ...small, ...options }), { code, message }))
 
