@@ -8,7 +8,7 @@ import { convergenceProblems, readyPodCounts } from './invariants/converged.js'
 import { createMonitor } from './invariants/monitor.js'
 import { registryEvents, registryWatch } from './invariants/registry-events.js'
 import type { Violation } from './invariants/violation.js'
-import { workloadLabel } from './workload.js'
+import { workloadLabel } from './vocabulary.js'
 
 export type StoreReader = Pick<StoreClient, 'range' | 'watch'>
 

@@ -83,3 +83,6 @@ export const probabilityParameter: Parameter = {
   min: 0,
   max: 1,
 }
+
+/** Marks the ConfigMaps that a run's own workload writes. */
+export const workloadLabel = 'troupe.dev/chaos'

@@ -9,6 +9,7 @@ import { type Clock, sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
 import type { ApiResponse, Transport } from '../client/transport.js'
 import { userAgent } from './probes.js'
+import { workloadLabel } from './vocabulary.js'
 
 export interface WorkloadOptions {
   /** Writes under way at a time; default 2. */
@@ -46,7 +47,6 @@ export interface Workload {
   verify(timeoutMs: number): Promise<WorkloadResult>
 }
 
-export const workloadLabel = 'troupe.dev/chaos'
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const keysPerWriter = 4
 const writeTimeoutMs = 10_000

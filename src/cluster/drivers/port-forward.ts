@@ -3,15 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Stream } from '../../kernel/stream.js'
-
-export interface PortForward extends AsyncDisposable {
-  /** The local port, on 127.0.0.1. */
-  readonly port: number
-  /** http://127.0.0.1:PORT */
-  readonly url: string
-  /** Closes the listener and its connections. Stopping the cluster does the same. */
-  close(): Promise<void>
-}
+import type { PortForward } from '../testing/port-forward.js'
 
 type Dial = () => Stream<{ readonly bytes: Uint8Array }, { readonly bytes: Uint8Array }>
 

@@ -2,12 +2,12 @@
 
 import { CodedError } from '../../base/errors.js'
 import type { ResourceType } from '../../client/resources.js'
-import type { PortForward } from '../drivers/port-forward.js'
 import type { Connection } from './connection.js'
 import type { ObjectOf, ObjectRef, Unstructured } from './kinds.js'
 import { listAll, listAndWatch, type ObjectEvent } from './list-watch.js'
 import type { NamespaceOptions } from './options.js'
 import { type ExecOptions, type ExecResult, exec, type LogOptions, podOf, portForward, readLog } from './pod-streams.js'
+import type { PortForward } from './port-forward.js'
 import { nameOf } from './resource-mapper.js'
 
 export interface ObjectOptions extends NamespaceOptions {

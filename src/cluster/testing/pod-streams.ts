@@ -5,11 +5,12 @@ import { CodedError } from '../../base/errors.js'
 import { pathOf, pods } from '../../client/resources.js'
 import { apiErrorOf } from '../../client/status-error.js'
 import type { KubeletProtocol } from '../../node/kubelet/protocol.js'
-import { forwardPort, type PortForward } from '../drivers/port-forward.js'
+import { forwardPort } from '../drivers/port-forward.js'
 import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
 import type { NamespaceOptions } from './options.js'
+import type { PortForward } from './port-forward.js'
 
 interface ContainerOptions extends NamespaceOptions {
   /** Default: the pod's default container, or its first. */
