@@ -65,6 +65,7 @@ const plantedImports: readonly (readonly [rule: string, folder: string, text: st
   ['layer-raft', 'src/raft', "export { createMetrics } from '../telemetry/metrics.js'\n"],
   ['layer-store', 'src/store', "import type { Pod } from '../api/types/core-v1.js'\nexport type Planted = Pod\n"],
   ['layer-client', 'src/client', "export const planted = () => import('../apiserver/pipeline/router.js')\n"],
+  ['peers-only-in-runners', 'src/cli', "export { test } from 'vitest'\n"],
   ['layer-controllers', 'src/controllers', "export type { StoreProtocol } from '../store/protocol.js'\n"],
   ['layer-apiserver', 'src/apiserver', "export * from '../client/workqueue.js'\n"],
   ['island-controllers', 'src/controllers/replicaset', "export * from '../deployment/controller.js'\n"],
