@@ -1,5 +1,6 @@
 /** Devices and the scheduler that gives them out, on an API in memory that loses answers. */
 import t from 'tap'
+import { readinessOf } from '../../src/scheduler/devices/readiness.js'
 import { loadDeviceSelectors } from '../../src/scheduler/devices/selectors.js'
 import { writeWithStatus } from '../support/controller-world.js'
 import type { Loose } from '../support/memory-api.js'
@@ -145,4 +146,9 @@ t.test('a gang that is tried in several places, and makes room, is given each de
   t.equal(bound(world).length, 6)
   check()
   world.stop()
+})
+
+t.test('a claim that lost its allocation is not ready for binding', async (t) => {
+  t.equal(readinessOf({ status: { allocation: {} } }), true)
+  t.equal(readinessOf({ status: {} }), false)
 })

@@ -1,7 +1,8 @@
 /** The volume plugins and NodeDeclaredFeatures in a running scheduler: the rejection, and the event that lifts it. */
 import t from 'tap'
+import { CycleState } from '../../src/scheduler/framework/cycle-state.js'
 import { writeWithStatus } from '../support/controller-world.js'
-import { at, stage, zoneKey } from './plugin-stage.js'
+import { at, infoOf, stage, zoneKey } from './plugin-stage.js'
 import { createSchedulerWorld, kubelets, node, pod } from './world.js'
 
 const using = (claimName, more = {}) => ({ volumes: [{ name: 'v', persistentVolumeClaim: { claimName } }], ...more })
@@ -109,4 +110,80 @@ t.test('a pod waits for a node that declares its features', async (t) => {
   const current = api.get('nodes', 'a')
   api.putStatus('nodes', { ...current, status: { ...current.status, declaredFeatures: ['RestartAllContainersOnContainerExits'] } })
   t.equal(await outcome('p'), 'a')
+})
+
+const inZone = (zone) => ({ required: { nodeSelectorTerms: [{ matchExpressions: [{ key: zoneKey, operator: 'In', values: [zone] }] }] } })
+
+/** No volume controller runs, so claims stay unbound until the test binds them. */
+function setUpDelayedBinding(t, storageClass) {
+  const world = setUp(t)
+  const common = { storageClassName: 'late', accessModes: ['ReadWriteOnce'] }
+  const putClaim = (spec = {}, status = {}) => {
+    const metadata = world.api.get('persistentvolumeclaims', 'default/data')?.metadata ?? { name: 'data', namespace: 'default' }
+    world.put('persistentvolumeclaims', metadata, { spec: { ...common, ...spec }, status })
+  }
+  world.put('storageclasses.storage.k8s.io', { name: 'late' }, { volumeBindingMode: 'WaitForFirstConsumer', ...storageClass })
+  putClaim()
+  return {
+    ...world,
+    bindTo: (volumeName) => putClaim({ volumeName }, { phase: 'Bound' }),
+    putVolume: (name, zone = 'east') =>
+      world.put('persistentvolumes', { name }, { spec: { ...common, nodeAffinity: inZone(zone) }, status: { phase: 'Available' } }),
+  }
+}
+const noProvisioner = { provisioner: 'kubernetes.io/no-provisioner' }
+
+t.test('a pod follows a volume that was provisioned in another zone', async (t) => {
+  const { outcome, addNode, putVolume, bindTo } = setUpDelayedBinding(t, { provisioner: 'disk' })
+  await outcome('p', using('data'))
+  addNode('b', { zone: 'west' })
+  putVolume('far', 'west')
+  bindTo('far')
+  t.equal(await outcome('p'), 'b')
+})
+
+t.test('a claim gets one volume, however many pods and mounts use it', async (t) => {
+  const { outcome, addPod, putVolume, bindTo, api, run } = setUpDelayedBinding(t, noProvisioner)
+  for (const name of ['one', 'two', 'three']) putVolume(name)
+  await run(1000)
+  addPod('p', { volumes: ['v', 'w'].map((name) => ({ name, persistentVolumeClaim: { claimName: 'data' } })) })
+  await outcome('q', using('data'))
+  const claimed = api.all('persistentvolumes').filter(({ spec }) => spec.claimRef)
+  t.equal(claimed.length, 1)
+  bindTo(claimed[0].metadata.name)
+  t.same([await outcome('p'), await outcome('q')], ['a', 'a'])
+})
+
+t.test('binding stops waiting when it cannot succeed', async (t) => {
+  for (const [change, message] of [
+    [({ api }) => api.remove('nodes', 'a'), /failed to get node "a"/],
+    [({ api }) => api.remove('persistentvolumes', 'one'), /persistentvolume "one" not found/],
+    [({ putVolume }) => putVolume('one'), /ClaimRef got reset for pv "one"/],
+  ]) {
+    const world = setUpDelayedBinding(t, noProvisioner)
+    world.putVolume('one')
+    await world.outcome('p', using('data'))
+    change(world)
+    await world.run(1000)
+    t.match(world.events('FailedScheduling').join(), message)
+  }
+})
+
+t.test('an empty term or a missing label does not match allowedTopologies', async (t) => {
+  const allowedTopologies = [{}, { matchLabelExpressions: [{ key: 'storage', values: [''] }] }]
+  const { outcome } = setUpDelayedBinding(t, { provisioner: 'disk', allowedTopologies })
+  t.match(await outcome('p', using('data')), /didn't find available persistent volumes/)
+})
+
+t.test('binding stops waiting when the pod is deleted', async (t) => {
+  const { plugin } = stage('VolumeBinding', [node('a')], [], {
+    pod: () => undefined,
+    client: { patch: async () => {}, update: async () => {} },
+    persistentVolumeClaim: () => ({ metadata: { name: 'data' } }),
+    storageClass: () => ({ provisioner: 'disk', volumeBindingMode: 'WaitForFirstConsumer' }),
+  })
+  const [state, info] = [new CycleState(), infoOf(pod('p', using('data')))]
+  plugin.preFilter(state, info)
+  plugin.reserve(state, info, 'a')
+  t.same((await plugin.preBind(state, info, 'a')).reasons, ['binding volumes: pod does not exist any more'])
 })

@@ -3,6 +3,7 @@
 import { Quantity } from '../../api/meta/quantity.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Node, NodeCondition, NodeStatus } from '../../api/types/core-v1.js'
+import { getOwn } from '../../base/records.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
 import { hasFeature } from './pod-fields.js'
@@ -142,7 +143,7 @@ function runtimeFeatures(info: RuntimeInfo): Pick<NodeStatus, 'features' | 'runt
 /** The merge patch that makes the API's status agree with the kubelet's, or undefined if only heartbeat times differ. */
 export function statusPatch(wanted: NodeStatus, current: NodeStatus = {}, force = false): object | undefined {
   const { conditions = [], addresses = [], ...rest } = wanted
-  const removed = Object.keys(current.allocatable ?? {}).filter((name) => wanted.allocatable?.[name] === undefined)
+  const removed = Object.keys(current.allocatable ?? {}).filter((name) => getOwn(wanted.allocatable, name) === undefined)
   const isCurrent =
     contains(current, rest) &&
     addresses.every((address) => current.addresses?.some((each) => contains(each, address))) &&

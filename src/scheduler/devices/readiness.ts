@@ -12,6 +12,7 @@ export const mustBeReady = (claim: ResourceClaim): boolean => resultsOf(claim).s
 
 /** Whether all the claim's devices are ready, or why one never will be. */
 export function readinessOf(claim: ResourceClaim): boolean | { readonly failure: string } {
+  if (!claim.status?.allocation) return false
   for (const { driver, pool, device, bindingConditions = [], bindingFailureConditions = [] } of resultsOf(claim)) {
     if (bindingConditions.length === 0) continue
     const told = claim.status?.devices?.find((one) => one.driver === driver && one.pool === pool && one.device === device)

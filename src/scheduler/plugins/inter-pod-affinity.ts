@@ -182,7 +182,7 @@ function nodeMayHelp(pod: PodInfo, event: ClusterEvent): boolean {
   if (event.type !== 'Node' || !event.node) return false
   const labels = (node: Node | undefined) => node?.metadata.labels ?? {}
   const [before, now] = [labels(event.old), labels(event.node)]
-  if (pod.requiredAffinity.some(({ topologyKey: key }) => now[key] !== undefined && (!event.old || now[key] !== before[key]))) return true
+  if (pod.requiredAffinity.some(({ topologyKey: key }) => Object.hasOwn(now, key) && (!event.old || now[key] !== before[key]))) return true
   if (pod.requiredAntiAffinity.some(({ topologyKey: key }) => !event.old || now[key] !== before[key])) return true
   // Refused by the anti-affinity of others: any new node, or new domain, may be free of them.
   return pod.requiredAffinity.length === 0

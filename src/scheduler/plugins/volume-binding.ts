@@ -7,14 +7,20 @@
 import { matchesLabels } from '../../api/meta/labels.js'
 import { matchesNodeSelector } from '../../api/meta/node-selector.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
-import { boundByControllerAnnotation, classOfClaim, findVolume, selectedNodeAnnotation } from '../../api/volumes/matching.js'
+import {
+  boundByControllerAnnotation,
+  classOfClaim,
+  findVolume,
+  isVolumeOfClaim,
+  selectedNodeAnnotation,
+} from '../../api/volumes/matching.js'
 import { sleep } from '../../base/clock.js'
 import { getOwn } from '../../base/records.js'
 import { keyOf, persistentVolumeClaims, persistentVolumes, pods } from '../../client/resources.js'
 import type { StateKey } from '../framework/cycle-state.js'
 import type { NodeView } from '../framework/node-info.js'
 import type { Handle, PluginFactory } from '../framework/plugin.js'
-import { claimNames, queryOf } from '../framework/pod-info.js'
+import { claimNames, type PodInfo, queryOf } from '../framework/pod-info.js'
 import { amountOf } from '../framework/resources.js'
 import { failed, type Status, skip, success, unresolvable } from '../framework/status.js'
 
@@ -42,8 +48,8 @@ const noCapacity = unresolvable('node(s) did not have enough free storage')
 const nothingFits = unresolvable("node(s) didn't find available persistent volumes to bind")
 
 export const volumeBinding: PluginFactory = (handle) => {
-  /** Volumes chosen for pods whose binding is under way. */
-  const taken = new Set<string>()
+  /** The choices of pods whose binding is under way. */
+  const taken = new Set<Choice>()
   const changes = ['Add', 'Update'] as const
   return {
     name: 'VolumeBinding',
@@ -81,12 +87,13 @@ export const volumeBinding: PluginFactory = (handle) => {
       const node = handle.snapshot().get(name)
       const choices = node && choose(handle, state.read(claimsKey)?.waiting ?? [], node, taken)
       if (!choices) return nothingFits
-      for (const { volume } of choices) if (volume) taken.add(volume.metadata.name)
+      for (const choice of choices) if (choice.volume) taken.add(choice)
       state.write(choicesKey, choices)
       return success
     },
     unreserve: (state) => release(taken, state.read(choicesKey)),
-    async preBind(state, { name, namespace, uid }, node) {
+    async preBind(state, pod, node) {
+      const { name, namespace, uid } = pod
       const choices = state.read(choicesKey) ?? []
       if (choices.length === 0) return success
       // Provisioning can take minutes. The nomination shows autoscalers, and a restarted scheduler, where the pod is going.
@@ -98,14 +105,14 @@ export const volumeBinding: PluginFactory = (handle) => {
         { namespace, subresource: 'status' },
       )
       for (const choice of choices) await tell(handle, choice, node)
-      return untilBound(handle, choices, node)
+      return untilBound(handle, pod, choices, node)
     },
     postBind: (state) => release(taken, state.read(choicesKey)),
   }
 }
 
-function release(taken: Set<string>, choices: readonly Choice[] = []): void {
-  for (const { volume } of choices) if (volume) taken.delete(volume.metadata.name)
+function release(taken: Set<Choice>, choices: readonly Choice[] = []): void {
+  for (const choice of choices) taken.delete(choice)
 }
 
 /** The claims, or why the pod cannot be tried. */
@@ -129,7 +136,7 @@ function claimsOf(handle: Handle, pod: Pod): Claims | Status {
       waiting.push(claim)
     else return unresolvable('pod has unbound immediate PersistentVolumeClaims')
   }
-  return { bound, waiting: waiting.sort((a, b) => bytesOf(a) - bytesOf(b)) }
+  return { bound, waiting: [...new Set(waiting)].sort((a, b) => bytesOf(a) - bytesOf(b)) }
 }
 
 function reaches({ node }: NodeView, { spec }: PersistentVolume): boolean {
@@ -142,14 +149,23 @@ function choose(
   handle: Handle,
   claims: readonly PersistentVolumeClaim[],
   node: NodeView,
-  taken: ReadonlySet<string>,
+  taken: ReadonlySet<Choice>,
 ): Choice[] | undefined {
   if (claims.length === 0) return []
+  const volumeByClaim = new Map([...taken].map(({ claim, volume }) => [claim.metadata.uid, volume?.metadata.name]))
+  const reserved = new Set(volumeByClaim.values())
   const free = new Map(
-    handle.persistentVolumes().flatMap((one) => (taken.has(one.metadata.name) ? [] : [[one.metadata.name, one] as const])),
+    handle.persistentVolumes().flatMap((one) => (reserved.has(one.metadata.name) ? [] : [[one.metadata.name, one] as const])),
   )
   const choices: Choice[] = []
   for (const claim of claims) {
+    // Another pod may be binding the same claim.
+    const shared = handle.persistentVolume(volumeByClaim.get(claim.metadata.uid) ?? '')
+    if (shared && (!shared.spec?.claimRef || isVolumeOfClaim(shared, claim))) {
+      if (!reaches(node, shared)) return undefined
+      choices.push({ claim, volume: shared })
+      continue
+    }
     const isProvisioning = claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined
     const volume = isProvisioning ? undefined : findVolume({ claim, volumes: [...free.values()], isReachable: (one) => reaches(node, one) })
     if (volume) free.delete(volume.metadata.name)
@@ -179,8 +195,10 @@ function canBeMade(handle: Handle, claim: PersistentVolumeClaim, { name, node }:
   const { provisioner, allowedTopologies = [] } = handle.storageClass(classOfClaim(claim)) ?? {}
   const chosen = claim.metadata.annotations?.[selectedNodeAnnotation]
   if (!provisioner || provisioner === 'kubernetes.io/no-provisioner' || (chosen && chosen !== name)) return false
-  const fits = allowedTopologies.map(({ matchLabelExpressions = [] }) =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(getOwn(node.metadata.labels, key) ?? '')),
+  const fits = allowedTopologies.map(
+    ({ matchLabelExpressions = [] }) =>
+      matchLabelExpressions.length > 0 &&
+      matchLabelExpressions.every(({ key, values }) => values.some((value) => value === getOwn(node.metadata.labels, key))),
   )
   return fits.length === 0 || fits.includes(true)
 }
@@ -198,20 +216,38 @@ async function tell({ client }: Handle, { claim, volume }: Choice, node: string)
   }
 }
 
-async function untilBound(handle: Handle, choices: readonly Choice[], node: string): Promise<Status> {
+async function untilBound(handle: Handle, pod: PodInfo, choices: readonly Choice[], node: string): Promise<Status> {
   const { clock, signal } = handle
   const deadline = clock.monotonic() + (handle.args?.VolumeBinding?.bindTimeoutSeconds ?? 600) * 1000
   for (;;) {
-    const now = choices.map(({ claim }) => handle.persistentVolumeClaim(`${claim.metadata.namespace}/${claim.metadata.name}`))
-    if (now.some((claim) => !claim)) return failed('binding volumes: a PersistentVolumeClaim was deleted')
-    if (now.every((claim) => claim?.status?.phase === 'Bound')) return success
-    // A provisioner asks for another node by removing the annotation.
-    const abandoned = choices.find(({ claim, volume }, i) => {
-      const { resourceVersion, annotations } = now[i]?.metadata ?? {}
-      return !volume && resourceVersion !== claim.metadata.resourceVersion && annotations?.[selectedNodeAnnotation] !== node
-    })
-    if (abandoned) return failed(`binding volumes: provisioning failed for PVC "${abandoned.claim.metadata.name}"`)
+    if (handle.pod(pod.key)?.uid !== pod.uid) return failed('binding volumes: pod does not exist any more')
+    const view = handle.snapshot().get(node)
+    if (!view) return failed(`binding volumes: failed to get node "${node}"`)
+    const results = choices.map((choice) => checkBinding(handle, choice, view))
+    const failure = results.find((result) => typeof result === 'string')
+    if (failure) return failed(`binding volumes: ${failure}`)
+    if (!results.includes(false)) return success
     if (clock.monotonic() > deadline) return failed('binding volumes: context deadline exceeded')
     await sleep(clock, pollMs, signal)
   }
+}
+
+/** Whether the claim is bound to a volume that the node can reach, or the reason that it never will be. */
+function checkBinding(handle: Handle, choice: Choice, node: NodeView): boolean | string {
+  const claim = handle.persistentVolumeClaim(keyOf(choice.claim))
+  if (!claim) return 'a PersistentVolumeClaim was deleted'
+  const volumeName = claim.spec?.volumeName || choice.volume?.metadata.name
+  const volume = handle.persistentVolume(volumeName ?? '')
+  if (volume && !reaches(node, volume)) return `pv "${volumeName}" node affinity doesn't match node "${node.name}"`
+  if (volume && claim.status?.phase === 'Bound') return true
+  // An unchanged resourceVersion means that the cache has not seen the scheduler's write yet.
+  const { name, uid, resourceVersion, annotations } = claim.metadata
+  if (choice.volume) {
+    if (!volume) return `persistentvolume "${volumeName}" not found`
+    const isReset = volume.metadata.resourceVersion !== choice.volume.metadata.resourceVersion && volume.spec?.claimRef?.uid !== uid
+    return isReset && `ClaimRef got reset for pv "${volumeName}"`
+  }
+  // A provisioner asks for another node by removing the annotation.
+  const isAbandoned = resourceVersion !== choice.claim.metadata.resourceVersion && annotations?.[selectedNodeAnnotation] !== node.name
+  return isAbandoned && `provisioning failed for PVC "${name}"`
 }
