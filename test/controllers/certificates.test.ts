@@ -10,9 +10,11 @@ import {
   SubjectAlternativeNameExtension,
 } from '@peculiar/x509'
 import t from 'tap'
+import { certificateRequestOf } from '../../src/api/meta/certificate-request.js'
 import { createPki } from '../../src/cluster/drivers/pki.js'
 import { certificateApprovingController } from '../../src/controllers/certificatesigningrequest-approving/controller.js'
 import { certificateCleanerController } from '../../src/controllers/certificatesigningrequest-cleaner/controller.js'
+import { authorityOf, issue } from '../../src/controllers/certificatesigningrequest-signing/certificate.js'
 import { certificateSigningController } from '../../src/controllers/certificatesigningrequest-signing/controller.js'
 import { controllerCrypto } from '../../src/controllers/drivers/crypto.js'
 import { podCertificateCleanerController } from '../../src/controllers/podcertificaterequest-cleaner/controller.js'
@@ -156,4 +158,21 @@ t.test('what Pods asked for goes after a quarter of an hour', async (t) => {
   await world.run(61_000)
   t.same(world.api.all(requests), [])
   world.stop()
+})
+
+t.test('a custom condition does not expire a request', async (t) => {
+  const world = createWorld('custom condition')
+  world.start(certificateCleanerController)
+  const stored = world.api.put(collection, csr('held', { request: '', signerName: 'example.com/x' }))
+  world.api.putStatus(collection, { ...stored, status: { conditions: [{ ...approved.conditions[0], type: 'InReview' }] } })
+  await world.run(2 * 3_600_000)
+  t.ok(world.api.get(collection, 'held'))
+  world.stop()
+})
+
+t.test('an expired CA signs nothing', async (t) => {
+  const authority = authorityOf(signing.certificate, signing.key, controllerCrypto)
+  const request = certificateRequestOf((await createRequest('CN=client')).request)
+  const options = { usages: ['client auth'], now: authority.notAfter, durationMs: 600_000 }
+  t.throws(() => issue(request, authority, controllerCrypto, options), /the signer has expired/)
 })

@@ -297,3 +297,16 @@ t.test('when taints of devices end a Pod’s stay', async (t) => {
     t.equal(deviceEviction(pod as never, observed)?.at, expected, what)
   }
 })
+
+t.test('replacing one deleted claim keeps the status of the others', async (t) => {
+  await playScenarios('replaced claim', [
+    async ({ create, remove, settled }) => {
+      await create(templates, { metadata: { name: 'gpu' }, spec: { spec } })
+      await create(pods, podOf('p', {}, { resourceClaims: ['a', 'b'].map((name) => ({ name, resourceClaimTemplateName: 'gpu' })) }))
+      const namesIn = ({ status }) => (status.resourceClaimStatuses ?? []).map((one) => one.resourceClaimName).sort()
+      const [deleted, kept] = namesIn(await settled(pods, 'p', 'has both claims', (pod) => namesIn(pod).length === 2))
+      await remove(claims, deleted)
+      t.match(namesIn(await settled(pods, 'p', 'has a new claim', (pod) => !namesIn(pod).includes(deleted))), [/^p-a-/, kept])
+    },
+  ])
+})

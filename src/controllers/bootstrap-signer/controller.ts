@@ -43,7 +43,7 @@ export const bootstrapSignerController: Controller = {
 
 function maySign(token: Secret, now: number): boolean {
   const [id, secret] = [tokenField(token, 'token-id'), tokenField(token, 'token-secret')]
-  const isWhole = id !== '' && secret !== '' && token.metadata.name === `bootstrap-token-${id}`
+  const isWhole = /^[a-z0-9]{6}$/.test(id) && secret !== '' && token.metadata.name === `bootstrap-token-${id}`
   return isWhole && tokenField(token, 'usage-bootstrap-signing') === 'true' && tokenLeftMs(token, now) > 0
 }
 

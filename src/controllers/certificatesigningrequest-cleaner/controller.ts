@@ -26,6 +26,7 @@ export const certificateCleanerController: Controller = {
       const request = requests.cache.get(key)
       if (!request) return undefined
       const left = cleaningTime(request) - kit.now()
+      if (left === Number.POSITIVE_INFINITY) return undefined
       if (left > 0) return { againAfterMs: left }
       const { name, uid } = request.metadata
       await kit.client.delete(certificateSigningRequests, name, { preconditions: uid ? { uid } : {} }).catch((error) => {
@@ -41,7 +42,8 @@ export function cleaningTime({ metadata, status }: CertificateSigningRequest): n
   const { certificate, conditions = [] } = status ?? {}
   const created = parseTime(metadata.creationTimestamp) ?? Number.POSITIVE_INFINITY
   if (conditions.length === 0) return created + waitingMs
-  const times = conditions.map(({ type, lastUpdateTime }) => {
+  const verdicts = conditions.filter(({ type }) => ['Approved', 'Denied', 'Failed'].includes(type))
+  const times = verdicts.map(({ type, lastUpdateTime }) => {
     const since = parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY
     return since + (type === 'Approved' && !certificate ? waitingMs : decidedMs)
   })

@@ -24,6 +24,7 @@ import {
   readTime,
 } from '../../base/der.js'
 import { CodedError } from '../../base/errors.js'
+import { formatTime } from '../../client/time.js'
 import type { ControllerCrypto } from '../framework/crypto.js'
 
 export interface Authority {
@@ -92,11 +93,13 @@ export function authorityOf(certificate: string, key: string, crypto: Controller
   }
 }
 
-/** The certificate in PEM. Throws 'InvalidRequest' when the request's signature is not its key's, or a usage is unknown. */
+/** The certificate in PEM. Throws 'InvalidRequest' for a wrong signature, an unknown usage or an expired CA. */
 export function issue(request: CertificateRequest, authority: Authority, crypto: ControllerCrypto, options: IssueOptions): string {
   if (!crypto.verify(request.publicKey, request.algorithm, request.signed, request.signature))
     throw new CodedError('InvalidRequest', 'unable to verify certificate request signature: verification failure')
   const { now, durationMs } = options
+  if (now >= authority.notAfter)
+    throw new CodedError('InvalidRequest', `the signer has expired: NotAfter=${formatTime(authority.notAfter)}`)
   const notAfter = Math.min(now + durationMs - (durationMs >= shortMs ? backdateMs : 0), authority.notAfter)
   const tbs = derSequence(
     derExplicit(0, derInteger(Uint8Array.of(2))), // v3

@@ -4,7 +4,7 @@
  * It sweeps at start and then once a day, and caches nothing.
  */
 import { invalidSinceLabel, lastUsedLabel, trackingConfigMap } from '../../api/meta/secret-tokens.js'
-import type { Pod, Secret, ServiceAccount } from '../../api/types/core-v1.js'
+import type { Pod, Secret, ServiceAccount, Volume } from '../../api/types/core-v1.js'
 import { configMaps, pods, secrets, serviceAccounts } from '../../client/resources.js'
 import { isConflict, isNotFound } from '../../client/status-error.js'
 import { formatTime, parseTime } from '../../client/time.js'
@@ -13,6 +13,8 @@ import type { Controller, ControllerKit } from '../framework/controller.js'
 const dayMs = 24 * 3_600_000
 const unusedUsualMs = 365 * dayMs
 const sweep = 'sweep'
+
+const isDate = (text = ''): boolean => /^\d{4}-\d\d-\d\d$/.test(text)
 
 export const legacyTokenCleanerController: Controller = {
   name: 'legacy-serviceaccount-token-cleaner-controller',
@@ -47,9 +49,10 @@ async function clean(kit: ControllerKit, unusedMs: number): Promise<void> {
   for (const secret of items) {
     const { namespace = '', name, uid, resourceVersion, creationTimestamp, deletionTimestamp, labels = {} } = secret.metadata
     const lastUsed = labels[lastUsedLabel]
-    if (deletionTimestamp || (parseTime(creationTimestamp) ?? now()) >= limit || (lastUsed && lastUsed >= day(limit))) continue
+    if (deletionTimestamp || (parseTime(creationTimestamp) ?? now()) >= limit) continue
+    if (lastUsed !== undefined && (!isDate(lastUsed) || lastUsed >= day(limit))) continue
     if (!(await isForgotten(kit, secret))) continue
-    const invalidSince = labels[invalidSinceLabel]
+    const invalidSince = isDate(labels[invalidSinceLabel]) ? labels[invalidSinceLabel] : undefined
     if (invalidSince && invalidSince >= day(limit)) continue
     const step = invalidSince
       ? client.delete(secrets, name, { namespace, preconditions: resourceVersion ? { resourceVersion } : {} })
@@ -75,13 +78,22 @@ async function isForgotten({ client }: ControllerKit, { metadata }: Secret): Pro
   return !items.some((pod) => names(pod, name))
 }
 
+function secretNamesOf(volume: Volume): (string | undefined)[] {
+  const { cephfs, cinder, flexVolume, iscsi, rbd, scaleIO, storageos } = volume
+  return [
+    volume.secret?.secretName,
+    volume.azureFile?.secretName,
+    volume.csi?.nodePublishSecretRef?.name,
+    ...(volume.projected?.sources ?? []).map(({ secret }) => secret?.name),
+    ...[cephfs, cinder, flexVolume, iscsi, rbd, scaleIO, storageos].map((source) => source?.secretRef?.name),
+  ]
+}
+
 function names({ spec }: Pod, secret: string): boolean {
-  const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
+  const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? []), ...(spec?.ephemeralContainers ?? [])]
   return (
     (spec?.imagePullSecrets ?? []).some(({ name }) => name === secret) ||
-    (spec?.volumes ?? []).some(
-      (volume) => volume.secret?.secretName === secret || volume.projected?.sources?.some((source) => source.secret?.name === secret),
-    ) ||
+    (spec?.volumes ?? []).some((volume) => secretNamesOf(volume).includes(secret)) ||
     containers.some(
       ({ env = [], envFrom = [] }) =>
         env.some(({ valueFrom }) => valueFrom?.secretKeyRef?.name === secret) ||

@@ -20,6 +20,7 @@ export const volumeExpanderController: Controller = {
       if (!claim || !wantsMore(claim)) return undefined
       const storage = claim.spec?.resources?.requests?.['storage'] ?? '0'
       const volume = await kit.client.get(persistentVolumes, claim.spec?.volumeName ?? '')
+      if (volume.spec?.claimRef?.uid !== claim.metadata.uid) return undefined
       if (volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== hostPathProvisioner) {
         const message = 'waiting for an external controller to expand this PVC'
         kit.events.event(claim, 'Normal', 'ExternalExpanding', message)

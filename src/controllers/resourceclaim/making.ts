@@ -1,6 +1,7 @@
 /** Claims that are made of templates for a Pod, or for a PodGroup, which owns them; an annotation says which of the owner's each is. */
-import type { PodResourceClaim, PodResourceClaimStatus } from '../../api/types/core-v1.js'
+import type { Pod, PodResourceClaim, PodResourceClaimStatus } from '../../api/types/core-v1.js'
 import type { ResourceClaim, ResourceClaimTemplate } from '../../api/types/resource-v1.js'
+import type { PodGroup } from '../../api/types/scheduling-v1alpha2.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Informer } from '../../client/informer.js'
 import type { ApiObject } from '../../client/resources.js'
@@ -20,10 +21,10 @@ export interface MakingWork {
   readonly templates: Informer<ResourceClaimTemplate>
 }
 
-/** Provides all the claims that the owner wants; resolves with what its status does not tell of them yet. Events call each `what`. */
+/** Provides the owner's claims. Resolves with the statuses to apply, or with none if nothing is new. Events call each claim `what`. */
 export async function provideAll(
   { kit }: MakingWork,
-  owner: ApiObject,
+  owner: Pod | PodGroup,
   what: string,
   wanted: readonly PodResourceClaim[] = [],
   provide: (one: PodResourceClaim) => Promise<string | undefined>,
@@ -37,7 +38,10 @@ export async function provideAll(
       kit.events.event(owner, 'Warning', 'FailedResourceClaimCreation', `${what} ${one.name}: ${messageOf(error)}`)
       throw error
     }
-  return [...made].map(([name, resourceClaimName]) => ({ name, resourceClaimName }))
+  if (made.size === 0) return []
+  // Server-side apply would remove the entries that are left out.
+  const kept = (owner.status?.resourceClaimStatuses ?? []).filter(({ name }) => !made.has(name))
+  return [...kept, ...[...made].map(([name, resourceClaimName]) => ({ name, resourceClaimName }))]
 }
 
 /** The name of the claim, which is made unless it is there. Throws code 'NotFound' where there is no template. */

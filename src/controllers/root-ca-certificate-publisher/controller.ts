@@ -37,7 +37,7 @@ export const rootCaCertificatePublisherController: Controller = {
         current &&
         current.data?.['ca.crt'] === rootCa &&
         Object.keys(current.data).length === 1 &&
-        current.metadata.annotations?.[descriptionAnnotation] === description
+        current.metadata.annotations?.[descriptionAnnotation]
       )
         return undefined
       const annotations = { ...current?.metadata.annotations, [descriptionAnnotation]: description }

@@ -22,7 +22,7 @@ export async function noteStart(kit: Kit, resource: GroupResource, migration: st
   if (definition) await tell(kit, definition, words)
 }
 
-/** Notes how it ended. The versions that objects were stored in are forgotten when the definition has not changed since. */
+/** Records the result. Old stored versions are dropped only after a success, and only if the definition has not changed since. */
 export async function noteEnd(kit: Kit, resource: GroupResource, succeeded: boolean): Promise<void> {
   const definition = await definitionOf(kit, resource)
   if (!definition) return
@@ -35,7 +35,7 @@ export async function noteEnd(kit: Kit, resource: GroupResource, succeeded: bool
   const words = succeeded
     ? { status: 'False', reason: 'MigrationSucceeded', message: `The migration has succeeded${versions}` }
     : { status: 'False', reason: 'MigrationFailed', message: 'The migration has failed' }
-  await tell(kit, definition, words, unchanged && stored ? [stored] : undefined)
+  await tell(kit, definition, words, succeeded && unchanged && stored ? [stored] : undefined)
 }
 
 async function definitionOf({ client }: Kit, { group, resource }: GroupResource): Promise<CustomResourceDefinition | undefined> {
