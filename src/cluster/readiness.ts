@@ -64,7 +64,7 @@ export async function untilReady(readiness: Readiness, timeoutMs: number): Promi
     'the API is not ready',
     () => [...storesDown(), 'apiserver'],
     async () => {
-      const { status } = await transport.request({ method: 'GET', path: '/readyz' }, { timeoutMs: Math.min(timeoutMs, 2_000), signal })
+      const { status } = await transport.request({ method: 'GET', path: '/readyz' }, { timeoutMs: Math.min(timeoutMs, roundMsMax), signal })
       return status === 200
     },
   )
