@@ -60,7 +60,7 @@ export function createTokenWebhook({ settings, clock, log, crypto, outbound }: T
     if (known && known.until > now) return known.verdict
     remembered.delete(key)
     const review = await ask(token, audiences)
-    if (!review) return 'the token webhook gave no answer'
+    if (!review) return 'the token webhook did not respond'
     const verdict = verdictOf(review, audiences)
     if (settings.cacheMs > 0) {
       if (remembered.size >= rememberedMax) remembered.delete(remembered.keys().next().value as string)

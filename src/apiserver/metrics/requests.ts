@@ -53,7 +53,7 @@ export function createRequestMetrics(
     ownSecondsBuckets,
   )
   const sizes = metrics.histogram('apiserver_response_sizes', 'Response size distribution in bytes.', bytesBuckets)
-  const longRunning = metrics.gauge('apiserver_longrunning_requests', 'All requests that go on until somebody ends them.')
+  const longRunning = metrics.gauge('apiserver_longrunning_requests', 'Number of active long-running requests.')
   const events = metrics.counter('apiserver_watch_events_total', 'Number of events sent in watches.')
   const deprecated = metrics.gauge('apiserver_requested_deprecated_apis', 'Gauge of deprecated APIs that have been requested.')
 

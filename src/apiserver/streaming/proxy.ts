@@ -186,7 +186,7 @@ async function destinationOf({ kind, namespace, name }: ResourceTarget, lookup: 
     if (!lookup.get(nodes, '', host)) await lookup.refresh()
     if (!lookup.get(nodes, '', host)) throw notFound(nodes, host)
     if (port !== '' && port !== kubeletPort)
-      throw serviceUnavailable(`error trying to reach service: nobody listens at port ${port} of node ${JSON.stringify(host)}`)
+      throw serviceUnavailable(`error trying to reach service: nothing is listening on port ${port} of node ${JSON.stringify(host)}`)
     return { node: host }
   }
   return { ...(await (kind.kind === 'Service' ? serviceDestination : podDestination)(namespace, host, port, lookup, tls)), tls }
