@@ -8,6 +8,9 @@ import { apiOf, until } from '../../support/cluster.js'
 import { run } from '../../support/kubectl.js'
 import { startRegistry } from '../../support/registry.js'
 import { familyOf, survivors } from '../../support/troupe.js'
+import { networkState, writeStdoutSynchronously } from './network-state.js'
+
+writeStdoutSynchronously()
 
 function application(kind, name, port, container, { pod = {}, workload = {}, service = {} } = {}) {
   const labels = { app: name }
@@ -55,7 +58,8 @@ const items = [
 symlinkSync(process.env.ARCHIVES, join(tmpdir(), `troupe-test-images-${process.getuid()}`))
 const registry = await startRegistry({ images: ['nginx', 'redis', 'postgres'] })
 Object.assign(process.env, registry.env)
-const options = { nodes: 2, dataDir: join(tmpdir(), 'cluster') }
+const logs = []
+const options = { nodes: 2, dataDir: join(tmpdir(), 'cluster'), onLog: (record) => logs.push(record) }
 let cluster = await createCluster({ ...options, runtime: 'oci,process' })
 const api = apiOf(cluster.kubeconfig)
 t.teardown(async () => {
@@ -71,7 +75,21 @@ async function kubectl(args, input?) {
 }
 const list = async (resource) => (await api.request('GET', `/api/v1/${resource}`)).body.items
 const containers = async () => (await list('namespaces/default/pods')).flatMap((pod) => pod.status.containerStatuses)
-const inPod = (script) => until(script, () => kubectl(['exec', 'db-0', '--', 'sh', '-ec', script]))
+
+/** Retries the script until it succeeds. If it never does, the error's `state`, which tap prints, describes the attempts and the network. */
+async function inPod(script) {
+  const failures = new Map()
+  const attempt = () =>
+    kubectl(['exec', 'db-0', '--', 'sh', '-ec', script]).catch((error) => {
+      const { count = 0, first = Date.now() } = failures.get(error.message) ?? {}
+      failures.set(error.message, { count: count + 1, first, last: Date.now() })
+      throw error
+    })
+  return until(script, attempt).catch(async (error) => {
+    const network = await networkState({ cluster, api, pod: 'db-0', service: 'redis-a', logs })
+    throw Object.assign(error, { state: `== Attempts\n${JSON.stringify([...failures])}\n${network}` })
+  })
+}
 const sql = (query) => `psql -qAt postgres://postgres:secret@db -c '${query}'`
 const redis = (name, command) => `printf '${command}\\r\\nQUIT\\r\\n' | nc ${name} 6379 | grep -o 'value-.'`
 const readAll = () => inPod(['wget -qO- web', redis('redis-a', 'GET k'), redis('redis-b', 'GET k'), sql('table t')].join('\n'))

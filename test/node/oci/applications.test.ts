@@ -5,10 +5,12 @@ import { imageArchive, missingForImages } from '../../support/images.js'
 import { noKubectl } from '../../support/kubectl.js'
 import { isolated, missingForOci } from '../../support/oci.js'
 import { missingRegistry } from '../../support/registry.js'
+import { writeStdoutSynchronously } from './network-state.js'
 
 const images = ['nginx', 'redis', 'postgres'] as const
 const skip = missingForOci() || missingForImages(images) || missingRegistry || noKubectl()
 
+writeStdoutSynchronously()
 t.setTimeout(1_200_000)
 for (const identity of ['root', 'subuids'] as const)
   t.test(identity, { skip, timeout: 600_000 }, async (t) => {
