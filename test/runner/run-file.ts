@@ -20,7 +20,9 @@ function describeFailure({ fullname, diag }): string {
   const details = String(diag?.diff ?? diag?.stack ?? '')
     .split('\n')
     .slice(0, 30)
-  return [`${fullname}${place}`, ...details.map((line) => `  ${line.slice(0, 300)}`)].join('\n').trimEnd()
+  // A test may attach `state` to its error, to have it printed in full.
+  const state = typeof diag?.state === 'string' ? diag.state : ''
+  return [`${fullname}${place}`, ...details.map((line) => `  ${line.slice(0, 300)}`), state].join('\n').trimEnd()
 }
 
 export async function runFile(root: string, file: string): Promise<FileResult> {
