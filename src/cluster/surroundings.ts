@@ -41,7 +41,8 @@ export async function prepare(settings: ClusterSettings, options: ClusterOptions
   const runId = `${name}-${randomSeed().slice(0, 8)}`
   const etcd = await openEtcd(dataDir, settings, pkiRequest(settings), warn)
   const frontProxy = await keptFrontProxy(dataDir, name, warn)
-  const nameServer = await placeNameServer(settings)
+  const reserved = [...servers, ...(etcd?.access.endpoints ?? [])].map((url) => Number(url.split(':').at(-1)))
+  const nameServer = await placeNameServer(settings, reserved)
   const externalEtcd = await openExternalEtcd(dataDir, settings)
   const surroundings: Surroundings = {
     directory: dataDir.path,

@@ -92,7 +92,7 @@ t.test('a majority that has lost its data is told of at once, with the way out, 
   await t.rejects(createStore({ dataDir, raftProfile: 'fast' }), {
     code: 'StartFailed',
     message:
-      /2 of 3 replicas cannot use.*\n {2}store-1: Cannot read.*\n {2}store-3: Cannot read.*\n.*troupe store snapshot save FILE --data-dir/s,
+      /2 of 3 replicas have unusable.*\n {2}store-1: Cannot read.*\n {2}store-3: Cannot read.*\n.*troupe store snapshot save FILE --data-dir/s,
   })
   for (const [path, content] of damaged) t.ok((await readFile(path)).equals(content), 'the damaged log is as it was')
 })

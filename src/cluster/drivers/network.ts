@@ -48,12 +48,16 @@ async function createPortMap({ path }: DataDir): Promise<string> {
   return directory
 }
 
-export async function placeNameServer(settings: ClusterSettings): Promise<NameServer | undefined> {
+/** `reserved` are ports that other actors will listen on. They look free until then. */
+export async function placeNameServer(settings: ClusterSettings, reserved: readonly number[]): Promise<NameServer | undefined> {
   const at = nameServerOf(settings)
   if (!at) return undefined
   const hasProxies = settings.components?.hasProxies !== false
   if (settings.runtime === 'process' && !settings.portMap)
     return { ...at, isServed: hasProxies && (await probePort(at.service, 53).catch(() => 0)) === 53 }
-  const local = { service: at.service, ip: '127.0.0.1', port: await probePort('127.0.0.1', 0) }
+  let port: number
+  do port = await probePort('127.0.0.1', 0)
+  while (reserved.includes(port))
+  const local = { service: at.service, ip: '127.0.0.1', port }
   return settings.portMap ? { ...local, isServed: false } : { ...local, endpoint: dnsEndpointOf(settings), isServed: hasProxies }
 }

@@ -6,7 +6,7 @@
 import type { Namespace, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { sleep } from '../../base/clock.js'
-import { codeOf, messageOf } from '../../base/errors.js'
+import { messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
 import { createInformer } from '../../client/informer.js'
 import { endpointSlices, namespaces, services } from '../../client/resources.js'
@@ -75,11 +75,11 @@ export const dnsActor: Behaviour<NoProtocol, DnsConfig, DnsPorts> = {
         try {
           await sockets.serve(config, answer)
           isListening = true
+          context.problem?.('listen', undefined)
           return
         } catch (error) {
           // Taken for a moment is how it looks when the predecessor has just died.
-          if (retryMs >= 1_000)
-            context.log.warn('Cannot listen for DNS queries; retrying', { code: codeOf(error), error: messageOf(error) })
+          if (retryMs >= 1_000) context.problem?.('listen', `Cannot listen for DNS queries; retrying: ${messageOf(error)}`)
           await sleep(context.clock, retryMs, context.signal).catch(() => {})
         }
     }
