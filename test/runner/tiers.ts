@@ -39,6 +39,7 @@ const full = [
   'node/dns/no-route',
   'node/runtime/process',
   'node/runtime/agnhost',
+  'node/runtime/cgroups',
   'images/import',
   'images/pods',
   'images/pull',

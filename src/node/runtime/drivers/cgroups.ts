@@ -2,11 +2,12 @@
  * Control groups (v1 and v2) for the CPU and memory limits of pods and containers. They need root, or a cgroup v2 subtree that systemd
  * has delegated. The groups of one runtime server are below a directory named after its process, so that leftovers can be found.
  */
+import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { ContainerResources, ContainerStats, Mount } from '../runtime.js'
-import { groupsOf, removeDeadGroups, removeGroup } from './stragglers.js'
+import { anchorGroup, groupsOf, removeDeadGroups, removeGroup } from './stragglers.js'
 
 type Controller = 'cpu' | 'cpuacct' | 'memory'
 type Setting = readonly [Controller, string, string | number]
@@ -178,9 +179,18 @@ export function openControlGroups(): ControlGroups | undefined {
     const hierarchy = findHierarchy()
     if (!hierarchy?.places.some(({ controller }) => controller === 'cpu')) return undefined
     removeDeadGroups()
-    return createControlGroups(hierarchy, process.pid)
+    const groups = createControlGroups(hierarchy, process.pid)
+    holdAnchor(groups)
+    return groups
   } catch {
     // In most containers cgroupfs is read-only, or its v2 root has processes and so cannot enable controllers.
     return undefined
   }
+}
+
+/** Keeps a process in the anchor group until this one exits and so closes its input. */
+function holdAnchor(groups: ControlGroups): void {
+  const holder = spawn('/bin/sh', ['-c', 'read line'], { stdio: ['pipe', 'ignore', 'ignore'] }).on('error', () => {})
+  holder.unref()
+  for (const file of groups.make(anchorGroup, { cpuRequestMillis: 1000 }).joining) writeFileSync(file, String(holder.pid))
 }
