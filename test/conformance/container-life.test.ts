@@ -366,7 +366,7 @@ const tests: Readonly<Record<string, (t: Test, pods: RealPods) => Promise<void>>
     t.ok(await until('it is gone', async () => (await pods.api.request('GET', `${podsPath}/writes`)).status === 404))
   },
   'Kubelet, managed etc hosts': async (t, pods) => {
-    const tells = `grep -c "^# Kubernetes-managed hosts file" /etc/hosts; ${waits}`
+    const tells = `grep -c "^# Kubernetes-managed hosts file[.]" /etc/hosts; ${waits}`
     const mounted = { name: 'own', volumeMounts: [{ name: 'hosts', mountPath: '/etc/hosts' }] }
     const volumes = [{ name: 'hosts', hostPath: { path: '/etc/hosts', type: 'File' } }]
     await pods.create('hosts', { containers: [shell(tells), shell(tells, mounted)], volumes })

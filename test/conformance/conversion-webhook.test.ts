@@ -74,7 +74,7 @@ t.test('Custom Resource Definition Conversion Webhook', async (t) => {
 
   await t.test('Custom Resource Definition Conversion Webhook, convert mixed version list', async (t) => {
     const at = await define('mixed')
-    const events = stage.events(at('v2'), 3)
+    const { resourceVersion } = (await must(200, 'GET', at('v2'))).metadata
     await must(201, 'POST', at('v1'), { apiVersion: 'mixed.example.com/v1', kind: 'Link', metadata: { name: 'old' }, hostPort: 'old:1' })
     const definition = await must(200, 'GET', `${definitions}/mixeds.mixed.example.com`)
     for (const version of definition.spec.versions) version.storage = version.name === 'v2'
@@ -97,7 +97,8 @@ t.test('Custom Resource Definition Conversion Webhook', async (t) => {
     t.same(await shown('v2'), ['mixed.example.com/v2 old 1', 'mixed.example.com/v2 young 2'])
     t.same(await shown('v1'), ['mixed.example.com/v1 old:1', 'mixed.example.com/v1 young:2'])
     await must(200, 'DELETE', `${at('v1')}/old`)
-    const told = (await events).map(({ type, object: { host, port } }) => `${type} ${host} ${port}`)
+    // Opened only now, because a change of the definition ends its watches.
+    const told = (await stage.events(at('v2'), 3, resourceVersion)).map(({ type, object: { host, port } }) => `${type} ${host} ${port}`)
     t.same(told, ['ADDED old 1', 'ADDED young 2', 'DELETED old 1'], 'a watch sees the version that it asks for')
   })
 })

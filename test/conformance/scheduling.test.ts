@@ -77,9 +77,9 @@ t.test('scheduling', async (t) => {
     t,
     'conformance/scheduling',
     {
-      'Conformance tests minimum number of nodes.': async (t, { client }) => {
-        const { items } = await client.list(nodes)
-        t.ok(items.filter(({ spec }) => !spec?.taints?.length && !spec?.unschedulable).length >= 2)
+      'Conformance tests minimum number of nodes.': async (t, { client, hand }) => {
+        const usable = async () => (await client.list(nodes)).items.filter(({ spec }) => !spec?.taints?.length && !spec?.unschedulable)
+        await t.resolves(hand.until('two nodes have lost their not-ready taint', async () => (await usable()).length >= 2))
       },
       'Scheduler, resource limits': async (t, given) => {
         const [first = ''] = await nodeNames(given)

@@ -12,7 +12,7 @@ export interface ApiStage {
   /** Puts a server of this process behind a Service of the namespace default. */
   serve(name: string, port: number, listening: number): Promise<void>
   /** The first events of a watch, as soon as there are so many. */
-  events(path: string, count: number): Promise<Loose[]>
+  events(path: string, count: number, resourceVersion?: string): Promise<Loose[]>
   close(): Promise<void>
 }
 
@@ -47,20 +47,24 @@ export async function createApiStage(): Promise<ApiStage> {
         ports: [{ name: '', port: listening }],
       })
     },
-    events: (path, count) =>
+    events: (path, count, resourceVersion = '') =>
       new Promise((resolve, reject) => {
         const { port, pki } = world
         const credentials = { ca: pki.caCertificate, cert: pki.adminCertificate, key: pki.adminKey }
-        const asking = request({ host: '127.0.0.1', port, path: `${path}?watch=true`, agent: false, ...credentials }, (response) => {
-          let text = ''
-          response.on('data', (data: Buffer) => {
-            text += data.toString()
-            const lines = text.split('\n').slice(0, -1)
-            if (lines.length < count) return
-            asking.destroy()
-            resolve(lines.slice(0, count).map((line) => JSON.parse(line) as Loose))
-          })
-        })
+        const asking = request(
+          { host: '127.0.0.1', port, path: `${path}?watch=true&resourceVersion=${resourceVersion}`, agent: false, ...credentials },
+          (response) => {
+            let text = ''
+            response.on('end', () => reject(new Error(`The watch ended early: ${text}`)))
+            response.on('data', (data: Buffer) => {
+              text += data.toString()
+              const lines = text.split('\n').slice(0, -1)
+              if (lines.length < count) return
+              asking.destroy()
+              resolve(lines.slice(0, count).map((line) => JSON.parse(line) as Loose))
+            })
+          },
+        )
         asking.on('error', reject).end()
       }),
     close: () => world.close(),
