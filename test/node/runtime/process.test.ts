@@ -230,6 +230,14 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
       t.same(seen, ['stdout through\n', 'exit 0'])
     })
 
+    t.test('without stdinOnce, the end of input detaches and leaves the container running', async (t) => {
+      const id = await run(runtime, sandbox, containerConfig(directory, { command: ['cat'], stdin: true }))
+      const session = await runtime.attach(id, { stdin: true, tty: false })
+      session.end()
+      for await (const item of session.output) t.same(item, { type: 'exit', code: 0 })
+      t.equal((await runtime.list()).containers.find((one) => one.id === id).state.type, 'running')
+    })
+
     t.test('a terminal is one, has a size and passes the exit code', async (t) => {
       const id = await run(runtime, sandbox, containerConfig(directory, { command: ['sleep', '600'] }))
       const session = await runtime.exec(id, {

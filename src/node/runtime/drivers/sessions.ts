@@ -73,6 +73,7 @@ function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, 
     else sendFrame(socket, { type: stream }, chunk)
   }
   const onEnd = () => {
+    entry.output.off('data', onData).off('end', onEnd)
     sendFrame(socket, { type: 'exit', code: entry.state.type === 'exited' ? entry.state.code : 0 })
     socket.end()
   }
@@ -86,6 +87,8 @@ function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, 
   return ({ header, payload }) => {
     if (header['type'] === 'stdin') stdin?.write(payload)
     else if (header['type'] === 'stdin-end' && entry.config.stdinOnce) stdin?.end()
+    // The container's input stays open for the next client, so the end of this client's input detaches it, as under containerd.
+    else if (header['type'] === 'stdin-end' && hello.stdin) onEnd()
     else if (header['type'] === 'resize') containers.resizeTerminal(entry, Number(header['width']), Number(header['height']))
   }
 }
