@@ -104,7 +104,10 @@ t.test('what makes no sense is refused', async (t) => {
     [{ 'authorization-mode': 'ABAC' }, /it must be a list of values from Node, RBAC, Webhook/],
     [{ 'authorization-config': configuration(own), 'authorization-mode': 'Node,RBAC' }, /and --authorization-mode cannot be used together/],
     [{ 'authorization-config': configuration([]) }, /authorizers: at least one authorization mode must be defined/],
-    [{ 'authorization-config': configuration([...own, { type: 'RBAC', name: 'r' }]) }, /authorizers\[2\]\.name: "r" must be non-empty and unique/],
+    [
+      { 'authorization-config': configuration([...own, { type: 'RBAC', name: 'r' }]) },
+      /authorizers\[2\]\.name: "r" must be non-empty and unique/,
+    ],
     [{ 'authorization-config': configuration([{ type: 'RBAC', name: 'r', webhook: {} }]) }, /may only be defined when type=Webhook/],
     [webhook({ timeout: '31s' }), /authorizers\[2\]\.webhook\.timeout: it must be at most 30s/],
     [webhook({ failurePolicy: 'Fail' }), /failurePolicy: it is "Fail", it must be one of NoOpinion, Deny/],

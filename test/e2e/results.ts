@@ -21,8 +21,9 @@ export interface Run {
 
 /** Returns the selected specs. Throws unless the report exists and accounts for all of them. */
 export function readReport(path: string): SpecResult[] {
-  if (!existsSync(path)) throw new Error('The suite wrote no report')
-  const [{ SpecReports, PreRunStats, SpecialSuiteFailureReasons }] = JSON.parse(readFileSync(path, 'utf8'))
+  const [report] = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : []
+  if (!report) throw new Error('The suite wrote no report')
+  const { SpecReports, PreRunStats, SpecialSuiteFailureReasons } = report
   if (SpecialSuiteFailureReasons?.length) throw new Error(`The suite did not finish: ${SpecialSuiteFailureReasons.join('; ')}`)
   // A spec that the focus excluded is "skipped" without a message; one that skipped itself has a message.
   const specs = SpecReports.filter((spec) => spec.LeafNodeType === 'It' && (spec.State === 'passed' || spec.Failure)).map((spec) => ({

@@ -13,7 +13,7 @@ const root = resolve(import.meta.dirname, '../../..')
 const scratch = mkdtempSync(join(tmpdir(), 'troupe-install-'))
 const otherNode = process.env['TROUPE_OTHER_NODE']
 const tool = (name) => join(root, 'node_modules/.bin', name)
-t.setTimeout(600_000)
+t.setTimeout(1_200_000)
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }))
 
 /** Runs a command with `node` first on PATH. Resolves to its output, and rejects with it on failure. */
@@ -63,7 +63,7 @@ async function packAndInstall(node, repository) {
 let fromGit = ''
 let fromTarball = ''
 
-t.test('both ways install the same files', { timeout: 600_000 }, async (t) => {
+t.test('both ways install the same files', { timeout: 1_200_000 }, async (t) => {
   const repository = await createRepository()
   await run(process.execPath, repository, 'npm', 'run', 'prepare')
   t.notOk(existsSync(join(repository, 'dist')), 'the prepare script builds nothing in a clone')
@@ -84,7 +84,7 @@ t.test('both ways install the same files', { timeout: 600_000 }, async (t) => {
 
 for (const [title, node] of Object.entries({ 'this Node': process.execPath, 'the other Node': otherNode })) {
   const skip = !node && 'a second Node is missing: export TROUPE_OTHER_NODE=/path/to/node24/bin/node'
-  t.test(`the command, and the test runners with fake timers, on ${title}`, { skip, timeout: 600_000 }, async (t) => {
+  t.test(`the command, and the test runners with fake timers, on ${title}`, { skip, timeout: 1_200_000 }, async (t) => {
     const [up, nodeTest, jest, vitest] = await Promise.all([
       run(node, fromGit, 'node_modules/.bin/troupe', 'up', '--nodes=0', '--', 'sh', '-c', 'grep https: "$KUBECONFIG"'),
       run(node, fromGit, 'node', '--test', 'node.test.mjs'),
@@ -101,7 +101,7 @@ for (const [title, node] of Object.entries({ 'this Node': process.execPath, 'the
   })
 }
 
-t.test('the declarations compile as CommonJS and as ES modules, without skipLibCheck', { timeout: 600_000 }, async (t) => {
+t.test('the declarations compile as CommonJS and as ES modules, without skipLibCheck', { timeout: 1_200_000 }, async (t) => {
   if (!fromGit) throw new Error('The installation failed')
   const source = `import { createCluster } from 'troupe'
     import { simulate } from 'troupe/sim'

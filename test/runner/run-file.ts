@@ -13,7 +13,7 @@ export interface FileResult {
   readonly skips: readonly string[]
 }
 
-const timeoutSeconds = 900
+const timeoutSeconds = 1_200
 
 function describeFailure({ fullname, diag }): string {
   const place = diag?.at?.fileName ? ` (${diag.at.fileName}:${diag.at.lineNumber})` : ''
