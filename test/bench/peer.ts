@@ -1,5 +1,6 @@
 /** Upstream's control plane on three etcd members, for benchmarks that compare with it. `npm run bench -- --peer DIR` names its binaries. */
 import { execFileSync, spawn } from 'node:child_process'
+import { createPublicKey } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -22,7 +23,8 @@ export async function startPeer({ controllers = '*' } = {}) {
   const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
   const port = await probePort('127.0.0.1', 0)
   const kubeconfig = renderKubeconfig({ name: 'peer', server: `https://127.0.0.1:${port}`, pki })
-  for (const [name, text] of Object.entries({ ...pki, kubeconfig })) writeFileSync(path(name), text)
+  const publicKey = createPublicKey(pki.serviceAccountKey).export({ type: 'spki', format: 'pem' })
+  for (const [name, text] of Object.entries({ ...pki, kubeconfig, publicKey })) writeFileSync(path(name), text)
   const etcd = await realCluster(directory)
   const api = apiOf(kubeconfig)
   const log = openSync(path('log'), 'a')
@@ -32,7 +34,7 @@ export async function startPeer({ controllers = '*' } = {}) {
     const child = spawn(join(peerDirectory, program), args, { stdio: ['ignore', log, log] })
     children.push({ child, exited: once(child, 'exit') })
   }
-  const served = (url: string) => until(url, async () => (await api.request('GET', url)).status === 200)
+  const served = (url: string) => until(url, async () => (await api.request('GET', url)).status === 200, 30_000)
   const stop = async () => {
     api.close()
     for (const { child } of children) child.kill('SIGKILL')
@@ -66,7 +68,7 @@ const apiServerFlags = (path: (name: string) => string, port: number, etcd: read
   'tls-cert-file': path('serverCertificate'),
   'tls-private-key-file': path('serverKey'),
   'service-account-issuer': 'https://kubernetes.default.svc',
-  'service-account-key-file': path('serviceAccountKey'),
+  'service-account-key-file': path('publicKey'),
   'service-account-signing-key-file': path('serviceAccountKey'),
   'service-cluster-ip-range': '10.96.0.0/16',
 })
