@@ -14,7 +14,7 @@ const podSpec = {
 }
 
 async function measure(cluster, label: string): Promise<number> {
-  const [watcher, ...connections] = Array.from({ length: writers + 1 }, () => connect(accessOf(cluster.kubeconfig)))
+  const [reader, ...connections] = Array.from({ length: writers + 1 }, () => connect(accessOf(cluster.kubeconfig)))
   const create = (path: string, count: number, fields: object) =>
     Promise.all(
       connections.map(async (connection, first) => {
@@ -23,20 +23,16 @@ async function measure(cluster, label: string): Promise<number> {
     )
   try {
     await create('/api/v1/nodes', nodes, { status: { capacity, allocatable: capacity } })
-    const bound = new Set()
     const path = '/api/v1/namespaces/default/pods'
-    await watcher.watch(
-      `${path}?watch=1&resourceVersion=0&fieldSelector=spec.nodeName!%3D`,
-      (name) => name.startsWith('n-') && bound.add(name),
-    )
+    const unbound = async () => JSON.parse(String(await ask(reader, 'GET', `${path}?limit=1&fieldSelector=spec.nodeName%3D`))).items
     const startedAt = performance.now()
     await create(path, pods, { spec: podSpec })
-    await until('all pods are bound', () => bound.size === pods)
+    await until('all pods are bound', async () => (await unbound()).length === 0)
     const ms = performance.now() - startedAt
     report({ bench: 'scheduling', what: what + label, unit: 'ms' }, [ms])
     return ms
   } finally {
-    for (const connection of [watcher, ...connections]) connection.close()
+    for (const connection of [reader, ...connections]) connection.close()
     await cluster.stop()
   }
 }
