@@ -1,33 +1,31 @@
 /**
- * A Transport to any Kubernetes API over HTTP(S), with a client certificate or a bearer token: for the command line, for
- * tests, and for components that run away from their API server. Connections are kept and used again.
+ * A Transport to any Kubernetes API over HTTP(S), with a client certificate or a bearer token. Connections are reused.
  *
- * An answer that never comes is told apart by what is known of the request: 'ActorNotRunning' when no connection came
- * about, so nothing was sent; 'ActorDown' when the connection broke afterwards, so it may have been acted on.
+ * With several servers, a request goes to the next one if it was never sent, or if it is a read. A write that was sent is never
+ * sent again: it rejects with 'ActorDown', an unknown outcome. A broken stream throws, and its reader opens a new one.
  */
-import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
-import { CodedError } from '../../base/errors.js'
-import type { ApiRequest, ApiResponse, Transport } from '../transport.js'
+import type { IncomingMessage } from 'node:http'
+import { CodedError, codeOf } from '../../base/errors.js'
+import type { ApiRequest, Transport } from '../transport.js'
+import { connectionError, type EndpointOptions, type HttpCredentials, type HttpEndpoint, isRead } from './http-endpoint.js'
+import { Failover, type FailoverOptions } from './http-failover.js'
 
-export interface HttpTransportOptions {
-  /** 'https://127.0.0.1:6443', without a path or with a prefix of all paths. */
-  readonly server: string
-  /** PEM of the CA that signed the server's certificate; default: those the system trusts. */
-  readonly ca?: string
-  /** PEM of the client's certificate and key. */
-  readonly cert?: string
-  readonly key?: string
-  readonly token?: string
-  /** Accepts any certificate of the server. */
-  readonly insecure?: boolean
-  /** The name that the server's certificate must bear, when it is not the one in `server`. */
-  readonly serverName?: string
-  /** Milliseconds that request() waits for a whole answer unless told otherwise; default 32 s. */
+export type { HttpCredentials } from './http-endpoint.js'
+
+export interface HttpTransportOptions extends EndpointOptions, FailoverOptions {
+  /** 'https://127.0.0.1:6443', optionally with a path prefix. A list names the API servers of one cluster, in the order to try. */
+  readonly server: string | readonly string[]
+  /** Milliseconds that request() waits for a whole response by default, over all servers. Default 32 s. */
   readonly timeoutMs?: number
 }
 
 export interface HttpTransport extends Transport {
+  /** The server that receives new requests. */
+  server(): string
+  /** Replaces the list of servers. The current one stays in use if it is listed. */
+  setServers(servers: readonly string[]): void
+  /** Replaces the certificate, key and token together, and the CA if one is given. Requests in flight keep the old ones. */
+  setCredentials(credentials: HttpCredentials): void
   /** Closes idle connections and breaks the others. */
   close(): void
 }
@@ -35,57 +33,8 @@ export interface HttpTransport extends Transport {
 const timeoutMsDefault = 32_000
 
 export function createHttpTransport(options: HttpTransportOptions): HttpTransport {
-  const base = new URL(options.server)
-  const secure = base.protocol === 'https:'
-  const agent = secure
-    ? new HttpsAgent({
-        keepAlive: true,
-        ...(options.ca ? { ca: options.ca, allowPartialTrustChain: true } : {}),
-        ...(options.cert ? { cert: options.cert } : {}),
-        ...(options.key ? { key: options.key } : {}),
-        ...(options.serverName ? { servername: options.serverName } : {}),
-        rejectUnauthorized: !options.insecure,
-      })
-    : new HttpAgent({ keepAlive: true })
-  const prefix = base.pathname.replace(/\/$/, '')
-
-  function send({ method, path, headers, body }: ApiRequest): ClientRequest {
-    const head = {
-      ...headers,
-      ...(options.token ? { authorization: `Bearer ${options.token}` } : {}),
-      ...(body ? { 'content-length': String(body.length) } : {}),
-    }
-    const to = {
-      method,
-      agent,
-      host: base.hostname.replace(/^\[|\]$/g, ''),
-      port: base.port || (secure ? 443 : 80),
-      path: prefix + path,
-      headers: head,
-    }
-    const sent = secure ? httpsRequest(to) : httpRequest(to)
-    sent.end(body)
-    return sent
-  }
-  /** Resolves with the head of the answer; `signal` ends the request at any time. */
-  function begin(request: ApiRequest, signal: AbortSignal | undefined): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(cancelled(signal))
-      const sent = send(request)
-      let connected = false
-      const abort = () => sent.destroy(cancelled(signal))
-      signal?.addEventListener('abort', abort, { once: true })
-      sent.on('socket', (socket) => {
-        if (sent.reusedSocket) connected = true
-        else socket.once(secure ? 'secureConnect' : 'connect', () => (connected = true))
-      })
-      sent.on('error', (error) => reject(accident(error, connected)))
-      sent.on('response', (response) => {
-        response.once('close', () => signal?.removeEventListener('abort', abort))
-        resolve(response)
-      })
-    })
-  }
+  const failover = new Failover([options.server].flat(), options)
+  let connection: EndpointOptions = options
   return {
     async request(request, { signal, timeoutMs = options.timeoutMs ?? timeoutMsDefault } = {}) {
       const timeout = new AbortController()
@@ -100,18 +49,45 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
       if (signal?.aborted) abort()
       signal?.addEventListener('abort', abort, { once: true })
       try {
-        const response = await begin(request, timeout.signal)
-        return { status: response.statusCode ?? 0, headers: headersOf(response), body: await collect(response) } satisfies ApiResponse
+        return await withFailover(failover, request, timeout.signal, async (endpoint) => {
+          const response = await endpoint.begin(request, timeout.signal)
+          return { status: response.statusCode ?? 0, headers: headersOf(response), body: await collect(response) }
+        })
       } finally {
         clearTimeout(timer)
         signal?.removeEventListener('abort', abort)
       }
     },
     async open(request, { signal } = {}) {
-      const response = await begin(request, signal)
+      const response = await withFailover(failover, request, signal, (endpoint) => endpoint.begin(request, signal))
       return { status: response.statusCode ?? 0, headers: headersOf(response), chunks: chunksOf(response) }
     },
-    close: () => agent.destroy(),
+    server: () => failover.server,
+    setServers: (servers) => failover.setServers(servers),
+    setCredentials(credentials) {
+      connection = { ...connection, cert: '', key: '', token: '', ...credentials }
+      failover.setConnection(connection)
+    },
+    close: () => failover.close(),
+  }
+}
+
+async function withFailover<T>(
+  failover: Failover,
+  request: ApiRequest,
+  signal: AbortSignal | undefined,
+  send: (endpoint: HttpEndpoint) => Promise<T>,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    const endpoint = failover.use()
+    try {
+      return await send(endpoint)
+    } catch (error) {
+      const unsent = codeOf(error) === 'ActorNotRunning'
+      if (signal?.aborted || (!unsent && codeOf(error) !== 'ActorDown')) throw error
+      failover.failed(endpoint)
+      if (attempt >= failover.attemptsMax || !(unsent || isRead(request))) throw error
+    }
   }
 }
 
@@ -119,7 +95,7 @@ async function* chunksOf(response: IncomingMessage): AsyncGenerator<Uint8Array> 
   try {
     for await (const chunk of response) yield chunk as Uint8Array
   } catch (error) {
-    throw accident(error, true)
+    throw connectionError(error, true)
   } finally {
     response.destroy()
   }
@@ -130,23 +106,11 @@ async function collect(response: IncomingMessage): Promise<Uint8Array> {
   try {
     for await (const chunk of response) chunks.push(chunk as Uint8Array)
   } catch (error) {
-    throw accident(error, true)
+    throw connectionError(error, true)
   }
   return Buffer.concat(chunks)
 }
 
 function headersOf({ headers }: IncomingMessage): Record<string, string> {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, Array.isArray(value) ? value.join(', ') : (value ?? '')]))
-}
-
-function cancelled(signal: AbortSignal | undefined): CodedError {
-  return signal?.reason instanceof CodedError
-    ? signal.reason
-    : new CodedError('Cancelled', 'The request was cancelled', { cause: signal?.reason })
-}
-
-function accident(error: unknown, connected: boolean): CodedError {
-  if (error instanceof CodedError) return error
-  const why = error instanceof Error ? error.message : String(error)
-  return new CodedError(connected ? 'ActorDown' : 'ActorNotRunning', `Cannot reach the API server: ${why}`, { cause: error })
 }
