@@ -133,6 +133,7 @@ export function userOfActor(role: string, name: string): { name: string; groups:
       return { name: 'system:kube-proxy', groups: ['system:authenticated'] }
     case 'dns':
       return serviceAccount('coredns')
+    case 'addon':
     case 'controller':
       return serviceAccount(name)
     case 'cluster':

@@ -53,7 +53,9 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
   const { settings, options, surroundings, server, signal } = config
   const { onLog, hangMs, seed = randomSeed(), spares } = options
   const clock = createSystemClock()
-  const tree = withPlacement(topology(settings, surroundings), settings, options)
+  const core = topology(settings, surroundings)
+  const addons = options.addons || options.addonOptions ? await import('./addons.js') : undefined
+  const tree = withPlacement(addons?.withAddons(core, settings, surroundings, options) ?? core, settings, options)
   const journal = new Journal()
   const host = createThreadHost({
     entryOf,

@@ -19,7 +19,7 @@ const entries: Readonly<Record<string, URL>> = {
 
 /** The worker entry of a StartSpec. */
 export function entryOf(entry: string): URL {
-  const url = entries[entry]
+  const url = entry.endsWith('-addon') ? new URL(`../../actors/${entry}.cjs`, import.meta.url) : entries[entry]
   if (!url) throw new CodedError('InvalidChildSpec', `Cannot start "${entry}": there is no such entry`)
   return url
 }

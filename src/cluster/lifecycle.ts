@@ -99,6 +99,7 @@ export class Lifecycle {
     this.#actors = actors
     await this.#startActors(actors, prepared)
     const store = createClusterStore(() => actors.context, replicaNames(settings.replicas))
+    if (options.addons || options.dataDir || options.store) await (await import('./addons.js')).installAddons(actors, options, signal)
     if (options.chaos) await actors.chaos.install()
     if (options.backup)
       this.#backups = startBackups(this.#clock, store, options.backup, (message) =>

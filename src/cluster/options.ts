@@ -68,6 +68,10 @@ export interface ClusterOptions extends ComponentArguments, StartOptions {
    * the same later.
    */
   readonly chaos?: boolean
+  /** Add-ons to enable: 'all', or any of 'metrics', 'logs', 'cloud' and 'ingress'. See docs/guides/addons.md. Default 'none'. */
+  readonly addons?: string | readonly string[]
+  /** Options of the enabled add-ons, such as `{ logs: { maxSize: '1Gi' } }`. */
+  readonly addonOptions?: Readonly<Record<string, Readonly<Record<string, string | number | boolean | undefined>>>>
   /** Writes periodic store snapshots to a directory; see docs/guides/backup.md. Off by default. */
   readonly backup?: BackupOptions
   /** Receives the log records of all actors. Without it the cluster prints nothing. */

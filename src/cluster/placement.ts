@@ -12,11 +12,11 @@ const actorsPerThread = 500
 const sharedHeapMiB = 2_048
 const nodeRoles = ['kubelet', 'proxy']
 
-function workersOf(spec: ChildSpec): WorkerSpec[] {
+export function workersOf(spec: ChildSpec): WorkerSpec[] {
   return spec.type === 'worker' ? [spec] : spec.children.flatMap(workersOf)
 }
 
-function mapWorkers(tree: SupervisorSpec, change: (spec: WorkerSpec) => WorkerSpec): SupervisorSpec {
+export function mapWorkers(tree: SupervisorSpec, change: (spec: WorkerSpec) => WorkerSpec): SupervisorSpec {
   return { ...tree, children: tree.children.map((child) => (child.type === 'worker' ? change(child) : mapWorkers(child, change))) }
 }
 

@@ -112,7 +112,11 @@ const backoff: Backoff = { minMs: 0, maxMs: 10_000, jitter: 0.2, resetAfterMs: 1
  * Restarts multiply over levels, so only the lowest is generous: a chaos plan may well kill one actor ten times in five
  * seconds, or each of many twice, and an actor that cannot start at all is slowed down by its backoff long before.
  */
-const supervisor = (name: string, children: readonly ChildSpec[], intensity = Math.max(30, 2 * children.length)): SupervisorSpec => ({
+export const supervisor = (
+  name: string,
+  children: readonly ChildSpec[],
+  intensity = Math.max(30, 2 * children.length),
+): SupervisorSpec => ({
   type: 'supervisor',
   name,
   strategy: 'one-for-one',
@@ -125,7 +129,7 @@ const supervisor = (name: string, children: readonly ChildSpec[], intensity = Ma
   children,
 })
 
-const worker = (role: string, name: string, config: unknown, more: Partial<WorkerSpec> = {}): WorkerSpec => ({
+export const worker = (role: string, name: string, config: unknown, more: Partial<WorkerSpec> = {}): WorkerSpec => ({
   type: 'worker',
   start: { role, name, entry: role, config },
   restart: 'permanent',

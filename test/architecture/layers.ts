@@ -45,6 +45,12 @@ export const layers: Readonly<Record<string, Layer>> = {
   controllers: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
   scheduler: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
   node: { may: ['base', 'telemetry', 'kernel', 'api', 'client', 'images'] },
+  // Add-ons are written like controllers. Their definitions are typed by the cluster's settings.
+  addons: {
+    may: ['base', 'telemetry', 'kernel', 'api', 'client'],
+    faces: ['apiserver', 'node'],
+    also: ['^src/controllers/framework/', '^src/cluster/(options|topology)[.]ts$'],
+  },
   // What a run's messages are turned into for people who study them; it reads what actors leave behind and runs none.
   trace: { may: ['base', 'telemetry', 'kernel'] },
   // What goes wrong on purpose, and the judges of what came of it; of components they know what is asked of them alone.
@@ -58,6 +64,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     // The activator's configuration is typed by trigger.ts.
     also: [
       '^src/controllers/framework/activation/trigger[.]ts$',
+      '^src/addons/(catalog[.]ts$|framework/|[^/]+/(protocol|client)[.]ts$)',
       '^src/node/runtime/drivers/(keep-server|process/launch|oci/(launch|probe))[.]ts$',
       '^src/etcd/drivers/client[.]ts$',
     ],
@@ -143,6 +150,7 @@ export const packages: Readonly<Record<string, string>> = {
  */
 export const islands = [
   { name: 'controllers', member: '^src/controllers/(?!framework/)([^/]+)/', shared: '^src/controllers/framework/' },
+  { name: 'addons', member: '^src/addons/(?!framework/)([^/]+)/', shared: '^src/addons/framework/' },
   { name: 'scheduler-plugins', member: '^src/scheduler/plugins/(?!catalog)([^/]+)[.]ts$', shared: '^src/scheduler/framework/' },
   { name: 'runtimes', member: '^src/node/runtime/drivers/(?!catalog)([^/]+)/', shared: '^src/node/runtime/runtime[.]ts$' },
   { name: 'node-actors', member: '^src/node/(kubelet|proxy|dns)/', shared: '^src/node/(runtime|network)/' },

@@ -48,7 +48,7 @@ const controllerManager: User = { name: 'system:kube-controller-manager', groups
 
 export function userOfSender({ role, name }: Address): User {
   if (role === 'controller' && name === 'serviceaccount-token-controller') return controllerManager
-  if (role !== 'controller') return userOfActor(role, name)
+  if (role !== 'controller' && role !== 'addon') return userOfActor(role, name)
   const { name: account, groups } = userOfActor(role, getOwn(accounts, name) ?? name)
   return { name: account, groups: [...groups, controllersGroup] }
 }

@@ -9,6 +9,7 @@ import { CodedError, messageOf } from '../../base/errors.js'
 import type { ConfigFile } from '../../cluster/arguments/config-file.js'
 import { makeDirectory } from '../../cluster/drivers/data-dir.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
+import { type AddonFlags, addonOptions } from '../addon-options.js'
 import { type ComponentWords, componentOptions, readConfig } from '../cluster-options.js'
 import { serveCommands } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
@@ -17,7 +18,7 @@ import { createProgressView } from '../progress.js'
 import { commandSocket, defaultDataDir, find, type Registration, register, unregister } from '../registry.js'
 import { runtimeBanner } from '../runtime-banner.js'
 
-export interface UpOptions extends ComponentWords {
+export interface UpOptions extends ComponentWords, AddonFlags {
   readonly name: string
   readonly nodes: number
   readonly runtime: NonNullable<ClusterOptions['runtime']>
@@ -105,6 +106,7 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
     ...(options.apiservers === undefined ? {} : { apiServers: options.apiservers }),
     ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort }),
     ...(options.sharedThreads ? { sharedThreads: options.sharedThreads } : {}),
+    ...addonOptions(options, file),
     ...storeOptions(options),
     ...(ephemeral ? {} : { dataDir: options.dataDir ?? defaultDataDir(options.name) }),
     ...(options.kubeconfig ? { kubeconfig: options.kubeconfig } : {}),

@@ -31,6 +31,8 @@ export function addUp(program: Command, run: Run): void {
     .option('--ephemeral', 'Use a temporary data directory and delete it on exit')
     .option('--kubeconfig <file>', 'Also write the kubeconfig to this file')
     .option('--chaos', 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them')
+    .option('--addons <list>', 'Add-ons to enable: all, none, or a list of metrics, logs, cloud and ingress (default: none)')
+    .option('--addon-option <addon.name=value>', 'Set an option of an add-on (repeatable)', collected, [])
     .option('--manifests <path>', 'Apply this file or folder at start (repeatable)', collected, [])
     .option('--start-timeout <time>', 'Fail if the cluster is not ready after this long (default: 60s, plus 250ms per node)', duration)
     .option('--config <file>', 'Configuration file (YAML); command-line options override it')

@@ -31,6 +31,8 @@ const readers = {
   manifests: asTexts,
   raftProfile: asText,
   chaos: asBoolean,
+  addons: (value: unknown, place: Place) => (typeof value === 'string' ? value : asTexts(value, place)),
+  addonOptions: asFields,
   disable: asTexts,
   sharedThreads: asTexts,
 } as const

@@ -43,6 +43,8 @@ const optionTypes: Readonly<Record<keyof ClusterOptions, Type>> = {
   sharedThreads: strings,
   raftProfile: string,
   chaos: orOff(primitive('boolean')),
+  addons: orOff(either(string, strings)),
+  addonOptions: orOff(object),
   backup: orOff({ ...object, fields: { directory: required(string), intervalMs: number, keep: number } }),
   onLog: orOff(primitive('function')),
   manifests: either(string, either(object, { name: 'an array', accepts: Array.isArray })),

@@ -1,0 +1,49 @@
+/** What the cluster knows of an add-on. A definition is loaded on the main thread, so it must not import the add-on's behaviour. */
+import type { PolicyRule } from '../../api/types/rbac-v1.js'
+import type { AddonApi } from '../../apiserver/aggregation/protocol.js'
+import type { Client } from '../../client/client.js'
+import type { ApiObject, ResourceType } from '../../client/resources.js'
+import type { ClusterSettings } from '../../cluster/options.js'
+import type { Surroundings } from '../../cluster/topology.js'
+import type { Trigger } from '../../controllers/framework/activation/trigger.js'
+
+export interface AddonDefinition {
+  /** The name in `--addons`. The actor is `<name>-addon`, with the role `addon` and the entry actors/<name>-addon.ts. */
+  readonly name: string
+  /** Objects that start the actor. It goes dormant when none holds it and its `idle` call returns true. */
+  readonly triggers: readonly Trigger[]
+  /** Permissions beyond reading, which every add-on has. */
+  readonly rules: readonly PolicyRule[]
+  /** Cluster-scoped objects, created at start if absent, and deleted when the cluster starts without the add-on. */
+  readonly objects?: readonly AddonObject[]
+  /** An API group-version that the actor serves. A request for it starts the actor. */
+  readonly api?: Omit<AddonApi, 'actor'>
+  readonly options?: Readonly<Record<string, AddonOption>>
+  /** The actor's configuration, as plain data. */
+  config(environment: AddonEnvironment): unknown
+  /** Removes finalizers and status from users' objects when the cluster starts without the add-on. It is retried if it fails. */
+  uninstall?(client: Client): Promise<void>
+}
+
+export interface AddonObject {
+  readonly resource: ResourceType
+  readonly object: ApiObject & Readonly<Record<string, unknown>>
+}
+
+export interface AddonOption {
+  /** Completes "it must be ...". */
+  readonly expected: string
+  /** Returns undefined for an invalid value. */
+  parse(text: string): unknown
+}
+
+export interface AddonEnvironment {
+  readonly settings: ClusterSettings
+  readonly surroundings: Surroundings
+  /** The add-on's own folder in the data directory. It may not exist yet. */
+  readonly directory: string
+  /** The parsed values of the options that were given. */
+  readonly options: Readonly<Record<string, unknown>>
+}
+
+export const actorOf = (addon: string): string => `${addon}-addon`
