@@ -9,6 +9,7 @@ const full = [
   'hunt/planted',
   'hunt/operator',
   'node/oci/',
+  'node/cri/',
   'sim/scenarios',
   'sim/directed',
   'sim/explore',

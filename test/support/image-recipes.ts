@@ -52,7 +52,9 @@ export function baseLayer(): Entry[] {
     symlink('var/run', '/run'),
     symlink('usr/bin/env', '../../bin/env'),
     ...withLibraries('/bin/busybox'),
-    ...applets.filter((name) => name !== 'busybox').map((name): Entry => ({ name: `bin/${name}`, type: 'link', linkname: 'bin/busybox' })),
+    ...applets
+      .filter((name) => name !== 'busybox')
+      .map((name): Entry => ({ name: `bin/${name}`, type: 'link', linkname: 'bin/busybox', mode: 0o755 })),
     ...accounts(),
     { name: 'etc/nsswitch.conf', content: 'passwd: files\ngroup: files\nhosts: files dns\n' },
   ]
