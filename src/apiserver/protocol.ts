@@ -3,6 +3,7 @@
  * the same request function; an actor is authenticated as its Kubernetes user by its address.
  */
 import type { PodSecurityConfiguration } from '../api/pod-security/policy.js'
+import type { NamedCertificate } from '../http/listener.js'
 import type { Protocol } from '../kernel/protocol.js'
 import type { ProxyClient } from './aggregation/extension-server.js'
 import type { AuditSettings } from './audit/protocol.js'
@@ -10,7 +11,6 @@ import type { FrontProxySettings, JwtAuthenticator, StaticToken, TokenWebhookSet
 import type { AuthorizerSettings } from './authz/protocol.js'
 import type { EncryptionSettings } from './encryption/protocol.js'
 import type { FlowControlSettings } from './flowcontrol/protocol.js'
-import type { NamedCertificate } from './ports/listener.js'
 
 /** One request in HTTP's terms. Header names are lower case. */
 export interface ApiRequest {

@@ -445,7 +445,7 @@ t.test('a server that stops ends its watches and lets go of its connections', as
 })
 
 t.test('listening where somebody else listens fails', async (t) => {
-  const { httpListener } = await import('../../src/apiserver/drivers/http.js')
+  const { httpListener } = await import('../../src/http/drivers/http.js')
   const pki = await createPki({ clusterName: 'x', dnsNames: [], ipAddresses: ['127.0.0.1'] })
   const taken = createServer().listen(0, '127.0.0.1')
   await new Promise((resolve) => taken.once('listening', resolve))

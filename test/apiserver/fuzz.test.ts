@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 import t from 'tap'
-import type { Incoming, Reply } from '../../src/apiserver/ports/listener.js'
+import type { Incoming, Reply } from '../../src/http/listener.js'
 import { definitionOf, definitionsPath } from '../support/definitions.js'
 import { createFrontWorld, type FrontWorld } from '../support/front-world.js'
 import { type FuzzRequest, fuzzRequests, widgetDefinition } from './fuzz/requests.js'

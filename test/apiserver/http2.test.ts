@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants, type OutgoingHttpHeaders } from 'node:http2'
 import { connect as connectTls } from 'node:tls'
 import { type Test, test } from 'tap'
-import { httpListener } from '../../src/apiserver/drivers/http.js'
 import { warningHeaders } from '../../src/apiserver/pipeline/warnings.js'
-import type { Incoming, Listening, ListenOptions, Reply } from '../../src/apiserver/ports/listener.js'
 import { Feed, later, over } from '../../src/base/feed.js'
 import { createPki } from '../../src/cluster/drivers/pki.js'
+import { httpListener } from '../../src/http/drivers/http.js'
+import type { Incoming, Listening, ListenOptions, Reply } from '../../src/http/listener.js'
 
 const pki = createPki({ clusterName: 'x', dnsNames: [], ipAddresses: ['127.0.0.1'] })
 

@@ -24,7 +24,7 @@ const hangingServer = `
 for (const protocol of ['HTTP/1.1', 'HTTP/2'])
   for (const readsBody of [false, true])
     test(`${protocol}: a handler that hangs ${readsBody ? 'after' : 'before'} reading the body can be terminated`, async (t) => {
-      const driver = new URL('../../src/apiserver/drivers/http.js', import.meta.url).href
+      const driver = new URL('../../src/http/drivers/http.js', import.meta.url).href
       const workerData = { driver, readsBody, certificate: pki.serverCertificate, key: pki.serverKey, clientCa: ca }
       const worker = new Worker(hangingServer, { eval: true, execArgv: [], workerData })
       const url = `https://127.0.0.1:${await once(worker, 'message')}`

@@ -36,9 +36,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   // etcd's API lives in a replica's thread: it calls what the replica does and not by messages, so that keys may be any bytes.
   etcd: { may: ['base', 'kernel'], faces: ['store'], also: ['^src/store/(service|config|mvcc/(key-order|selection)|auth/auth)[.]ts$'] },
   client: { may: ['base', 'telemetry', 'kernel', 'api'], faces: ['apiserver'] },
+  // The HTTPS listener and the streaming protocols, shared by the API server and the kubelet.
+  http: { may: ['base'], also: ['^src/api/meta/status[.]ts$', '^src/kernel/drivers/relayed-socket[.]ts$'] },
   // A server shows its flags: their table, which is data alone, is kept with those of the other components.
   apiserver: {
-    may: ['base', 'telemetry', 'kernel', 'api'],
+    may: ['base', 'telemetry', 'kernel', 'api', 'http'],
     faces: ['store', 'node'],
     also: ['^src/cluster/arguments/(kube-apiserver|in-force)[.]ts$'],
   },
@@ -83,7 +85,8 @@ export const layers: Readonly<Record<string, Layer>> = {
       '^src/raft/types[.]ts$',
       '^src/node/runtime/(simulated|runtime)[.]ts$',
       // The router's reading of a path, so that who reads along knows requests as the faults at the API mean them.
-      '^src/apiserver/(ports/(crypto|listener)|pipeline/router|encryption/ciphers)[.]ts$',
+      '^src/apiserver/(ports/crypto|pipeline/router|encryption/ciphers)[.]ts$',
+      '^src/http/listener[.]ts$',
       '^src/node/kubelet/simulated[.]ts$',
       '^src/node/network/forwarder[.]ts$',
     ],
@@ -128,7 +131,7 @@ export const packages: Readonly<Record<string, string>> = {
   piscina: '^src/kernel/thread/pool[.]ts$',
   msgpackr: '^src/kernel/codec[.]ts$',
   nanoid: '^src/base/ids[.]ts$',
-  ws: '^src/apiserver/drivers/[^/]+[.]ts$',
+  ws: '^src/http/drivers/[^/]+[.]ts$',
   re2js: '^src/api/regex[.]ts$',
   yaml: '^src/api/codec/yaml[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',

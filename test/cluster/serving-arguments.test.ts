@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import t from 'tap'
-import { httpListener } from '../../src/apiserver/drivers/http.js'
 import { createPki } from '../../src/cluster/drivers/pki.js'
+import { httpListener } from '../../src/http/drivers/http.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 
 t.setTimeout(120_000)

@@ -142,7 +142,6 @@ export async function createResourceWorld(
       signal: given.signal ?? new AbortController().signal,
       warnings: [],
       waits: { queue: 0, mutating: 0, validating: 0 },
-      upgradable: false,
     }
   }
   const world: ResourceWorld = {

@@ -3,10 +3,10 @@
  * (kube-aggregator's pkg/apiserver/handler_proxy.go).
  */
 import type { Random } from '../../base/random.js'
+import type { ByteDuplex, Incoming, Reply } from '../../http/listener.js'
 import { serviceAddress } from '../egress/service-address.js'
 import type { User } from '../pipeline/request.js'
 import type { Forwarding } from '../ports/forwarding.js'
-import type { ByteDuplex, Incoming, Reply } from '../ports/listener.js'
 import { type HeaderValues, type NetworkAddress, reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { hostOf } from './availability.js'

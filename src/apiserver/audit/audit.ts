@@ -6,10 +6,10 @@
  */
 import type { Registry } from '../../api/registry.js'
 import { CodedError } from '../../base/errors.js'
+import type { Incoming } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
-import type { Incoming } from '../ports/listener.js'
 import type { Outbound } from '../ports/outbound.js'
 import { type AuditBackend, type AuditSink, createBackend } from './backend.js'
 import type { AuditEvent } from './event.js'

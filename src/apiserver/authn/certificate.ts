@@ -1,7 +1,7 @@
 /** x509: the subject of a client certificate is a user: CN its name, O its groups (authentication/request/x509). */
 
+import type { ClientCertificate } from '../../http/listener.js'
 import type { User } from '../pipeline/request.js'
-import type { ClientCertificate } from '../ports/listener.js'
 import { authenticated, credentialIdKey } from './user.js'
 
 const users = new WeakMap<ClientCertificate, User>()

@@ -6,10 +6,10 @@
 
 import { unauthorized } from '../../api/meta/status.js'
 import type { Clock } from '../../base/clock.js'
+import type { ClientCertificate } from '../../http/listener.js'
 import type { Metrics } from '../../telemetry/metrics.js'
 import type { User } from '../pipeline/request.js'
 import type { Claims, Crypto } from '../ports/crypto.js'
-import type { ClientCertificate } from '../ports/listener.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { userOfBootstrapToken } from './bootstrap-token.js'
 import { userOfCertificate } from './certificate.js'

@@ -4,8 +4,8 @@
  */
 
 import { getOwn, put } from '../../base/records.js'
+import type { ClientCertificate } from '../../http/listener.js'
 import type { User } from '../pipeline/request.js'
-import type { ClientCertificate } from '../ports/listener.js'
 import type { FrontProxySettings } from './protocol.js'
 
 export interface Spoken {

@@ -2,9 +2,9 @@
 
 import { ApiError, badRequest } from '../../api/meta/status.js'
 import { getOwn, put } from '../../base/records.js'
+import type { Incoming } from '../../http/listener.js'
 import type { Attributes, Authorizer } from '../authz/authorizer.js'
 import type { User } from '../pipeline/request.js'
-import type { Incoming } from '../ports/listener.js'
 import { type Impersonated, type ImpersonationMode, impersonationModes } from './impersonation-modes.js'
 
 const extraPrefix = 'impersonate-extra-'

@@ -2,10 +2,10 @@
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { duplexOf } from '../../http/drivers/byte-duplex.js'
 import type { ForwardedAnswer, Forwarding } from '../ports/forwarding.js'
 import type { HeaderValues } from '../ports/outbound.js'
 import { type Agents, createAgents } from './agents.js'
-import { duplexOf } from './byte-duplex.js'
 import { goReason } from './network-error.js'
 
 /** What is below has no answer's head, and could not be handed on. */

@@ -1,5 +1,5 @@
 /** A request whose body can be read more than once. */
-import type { ClientCertificate, Incoming } from '../ports/listener.js'
+import type { ClientCertificate, Incoming } from '../../http/listener.js'
 
 export class RepeatableIncoming implements Incoming {
   readonly #incoming: Incoming

@@ -1,11 +1,11 @@
 /** Whether a fault means a request, and whether it is this request's turn. */
 
 import type { Random } from '../../base/random.js'
+import type { Incoming } from '../../http/listener.js'
 import type { FaultOf } from '../../kernel/faults.js'
 import { matchesGlob } from '../../kernel/faults.js'
 import type { User } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
-import type { Incoming } from '../ports/listener.js'
 import type { ApiFault, RequestSelector } from './protocol.js'
 
 /** A request as selectors see it. */

@@ -5,9 +5,9 @@
  */
 import { ApiError, conflict, expired, internalError, serviceUnavailable, timeout, tooManyRequests } from '../../api/meta/status.js'
 import { sleep } from '../../base/clock.js'
+import type { Incoming, Reply } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { Handler } from '../pipeline/request.js'
-import type { Incoming, Reply } from '../ports/listener.js'
 import { RepeatableIncoming } from './repeatable.js'
 import { type ApiSpec, type Asked, apiSpecs, means, Turns } from './selector.js'
 import { createViews } from './views.js'

@@ -3,9 +3,9 @@
  * request. fairness.ts decides by FlowSchemas, max-in-flight.ts by two bounds alone; without either there is no control.
  */
 
+import type { Incoming, Reply } from '../../http/listener.js'
 import type { Answer, User, Waits } from '../pipeline/request.js'
 import type { RequestInfo } from '../pipeline/router.js'
-import type { Incoming, Reply } from '../ports/listener.js'
 
 export interface FlowRequest {
   readonly incoming: Incoming

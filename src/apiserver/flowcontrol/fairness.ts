@@ -8,11 +8,11 @@
  * Read next: matching.ts (which schema), allocation.ts (how many seats), queue-set.ts (whose turn).
  */
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/types/flowcontrol-v1.js'
+import type { Reply } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { User } from '../pipeline/request.js'
 import { isLongRunning, type RequestInfo } from '../pipeline/router.js'
 import type { Crypto } from '../ports/crypto.js'
-import type { Reply } from '../ports/listener.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { currentLimits, type LevelLimits, nominalLimits } from './allocation.js'
 import { flowControlObjects } from './bootstrap-objects.js'

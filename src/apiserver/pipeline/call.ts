@@ -1,7 +1,7 @@
 /** One request on its way through the pipeline. A class, so that what few requests need is made only when it is asked for. */
 
 import type { Timer } from '../../base/clock.js'
-import type { Incoming } from '../ports/listener.js'
+import type { Incoming } from '../../http/listener.js'
 import { cacheLimits } from '../watch-cache/limits.js'
 import type { Annotate, ApiCall, PathTarget, ResourceTarget, User, Waits } from './request.js'
 
@@ -37,10 +37,6 @@ export class Call implements ApiCall {
 
   get pageBytesMax(): number | undefined {
     return this.#incoming.actor && cacheLimits.actorPageBytesMax
-  }
-
-  get upgradable(): boolean {
-    return this.#incoming.upgrade !== undefined
   }
 
   get signal(): AbortSignal {

@@ -4,7 +4,7 @@
  */
 import { regexOf } from '../../api/regex.js'
 import type { Ids } from '../../base/ids.js'
-import type { Incoming, Reply, Serve } from '../ports/listener.js'
+import type { Incoming, Reply, Serve } from '../../http/listener.js'
 
 export interface DoorSettings {
   /** Regular expressions (RE2) of origins whose pages may read answers. */

@@ -14,6 +14,7 @@ import { ApiError, internalError, timeout } from '../../api/meta/status.js'
 import type { Registry } from '../../api/registry.js'
 import { unreachable } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
+import type { Incoming, Reply, Serve } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { ExtensionServer } from '../aggregation/extension-server.js'
 import type { ForwardedCall } from '../aggregation/proxy.js'
@@ -27,7 +28,6 @@ import { whenAnswered } from '../authz/unanswered.js'
 import type { ApiFaultStage } from '../faults/stage.js'
 import type { FlowControl } from '../flowcontrol/control.js'
 import type { RequestMetrics } from '../metrics/requests.js'
-import type { Incoming, Reply, Serve } from '../ports/listener.js'
 import { type Encoded, type Encoding, encodeList, encodeObject, encodeStatus, includeObjectOf, streamList } from '../response/encoding.js'
 import { isLarge } from '../response/list-stream.js'
 import { negotiate, negotiateError } from '../response/negotiation.js'
@@ -35,7 +35,6 @@ import type { ProtobufEncoder } from '../response/protobuf-encoding.js'
 import { EncodedWatch, messagesOf, watchContentType } from '../response/watch-encoding.js'
 import { serveKubeletPort } from '../routes/kubelet-port.js'
 import { pageNotFound } from '../routes/paths.js'
-import { channelsReply } from '../streaming/channels.js'
 import { Call, within } from './call.js'
 import { deadlineOf } from './deadline.js'
 import { PlainError } from './plain-error.js'
@@ -197,7 +196,7 @@ async function handle(options: PipelineOptions, asked: Asked): Promise<Reply> {
   if (stream) {
     const call = new Call(incoming, { target, path, query, body: noBody, user, annotate: asked.trail?.annotate, waits: asked.waits })
     const answer = await stream(call, incoming)
-    return 'code' in answer || answer.type === 'status' || answer.type === 'connect'
+    return 'code' in answer || answer.type === 'status'
       ? finish(answer as Answer, jsonEncoding(options), asked, call.warnings)
       : withHeaders(answer as Reply, headers)
   }
@@ -315,8 +314,6 @@ function finish(answer: Answer, encoding: Encoding, { incoming, headers, trail }
       return { type: 'whole', status: answer.code, headers: Object.assign(headers, answer.headers), body: answer.body }
     case 'stream':
       return withHeaders({ type: 'stream', status: answer.code, headers: { ...answer.headers }, chunks: answer.chunks }, headers)
-    case 'connect':
-      return withHeaders(channelsReply(answer, incoming), headers)
     default:
       return unreachable(answer)
   }

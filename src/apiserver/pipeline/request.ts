@@ -71,8 +71,6 @@ export interface ApiCall {
   readonly waits?: Waits | undefined
   /** A page of a list ends after this many bytes, even if that is short of its limit. */
   readonly pageBytesMax?: number | undefined
-  /** Set by the door when the connection can be taken over (WebSocket): see Answer 'connect'. */
-  readonly upgradable: boolean
 }
 
 /** An object as it is served: with its resourceVersion. */
@@ -89,18 +87,6 @@ export interface Served {
 export interface ServedEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'
   readonly served: Served
-}
-
-/** A duplex byte session of the exec family, over numbered channels (remotecommand v5). */
-export interface ChannelSession {
-  /** Runs until the session is over. `receive` yields (channel, bytes) from the client, `close` marks its half-close (v5's 255). */
-  run(io: {
-    readonly protocol: string
-    send(channel: number, bytes: Uint8Array): Promise<void>
-    receive: AsyncIterable<
-      { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array } | { readonly type: 'close'; readonly channel: number }
-    >
-  }): Promise<void>
 }
 
 export type Answer =
@@ -130,14 +116,6 @@ export type Answer =
       readonly code: number
       readonly headers: Readonly<Record<string, string>>
       readonly chunks: AsyncIterable<Uint8Array>
-    }
-  /** Takes the connection over: exec, attach, port-forward. */
-  | {
-      readonly type: 'connect'
-      readonly protocols: readonly string[]
-      readonly session: ChannelSession
-      /** Streams that a client of SPDY opens before the session can begin: 'error', 'stdin', 'stdout', 'stderr', 'resize'. */
-      readonly streams?: readonly string[]
     }
 
 /** A stage's or handler's work; throws ApiError for what the client is to be told. */

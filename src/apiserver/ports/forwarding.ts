@@ -1,6 +1,7 @@
 /** The Forwarding port: requests that are handed on to another server as they come. drivers/forwarding.ts is the real one. */
+
+import type { ByteDuplex } from '../../http/listener.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
-import type { ByteDuplex } from './listener.js'
 import type { HeaderValues, NetworkAddress } from './outbound.js'
 
 export interface ForwardedRequest {

@@ -13,6 +13,5 @@ export function ownCall({ signal }: Pick<Context, 'signal'>, target: ResourceTar
     user: { name: 'system:apiserver', groups: ['system:masters'] },
     signal,
     warnings: [],
-    upgradable: false,
   }
 }

@@ -4,6 +4,7 @@
  */
 import { serviceUnavailable } from '../../api/meta/status.js'
 import type { Node } from '../../api/types/core-v1.js'
+import type { Incoming, Reply } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import { kubeletPortNodeIp } from '../../node/network/protocol.js'
 import type { Authorizer } from '../authz/authorizer.js'
@@ -11,7 +12,6 @@ import { authorizeOrForbid } from '../authz/forbidden.js'
 import { whenAnswered } from '../authz/unanswered.js'
 import type { User } from '../pipeline/request.js'
 import { type RequestInfo, requestInfo } from '../pipeline/router.js'
-import type { Incoming, Reply } from '../ports/listener.js'
 import { kubeletReply } from '../streaming/proxy.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 

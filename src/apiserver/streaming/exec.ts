@@ -5,10 +5,14 @@
 
 import { badRequest, internalError, type Status } from '../../api/meta/status.js'
 import { codeOf, messageOf } from '../../base/errors.js'
+import { type ChannelSession, channelsReply } from '../../http/channels.js'
+import type { CreateHeaderCompression, Incoming, Reply } from '../../http/listener.js'
+import { spdyChannelsReply } from '../../http/spdy-channels.js'
+import { asksForSpdy } from '../../http/upgrade.js'
 import type { Context } from '../../kernel/context.js'
 import type { Stream } from '../../kernel/stream.js'
 import { type ExecDown, type ExecParams, type ExecUp, type KubeletProtocol, kubeletName } from '../../node/kubelet/protocol.js'
-import type { Answer, ApiCall, ChannelSession, ResourceTarget } from '../pipeline/request.js'
+import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { containerOf, kubeletError, placed, podOf } from './pod.js'
 
@@ -25,8 +29,9 @@ const decoder = new TextDecoder()
 /** Throws ApiError 404 and 400 for a pod or container that there is not, or options that make no sense. */
 export async function execAnswer(
   call: ApiCall,
-  { context, lookup }: { context: Context; lookup: Lookup },
-): Promise<Extract<Answer, { type: 'connect' }>> {
+  incoming: Incoming,
+  { context, lookup, compression }: { context: Context; lookup: Lookup; compression: CreateHeaderCompression },
+): Promise<Reply> {
   const target = call.target as ResourceTarget
   const method = target.subresource?.name === 'attach' ? 'attach' : 'exec'
   const pod = await podOf(target, lookup)
@@ -46,7 +51,10 @@ export async function execAnswer(
   const open = (signal: AbortSignal): Stream<ExecDown, ExecUp> =>
     context.actor<KubeletProtocol>(kubeletName(place.node)).stream(method, params, { signal })
   const streams = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => params[name]), ...(params.tty ? ['resize'] : [])]
-  return { type: 'connect', protocols: execProtocols, session: execSession(params, () => open(call.signal)), streams }
+  const session = execSession(params, () => open(call.signal))
+  return asksForSpdy(incoming)
+    ? spdyChannelsReply(session, streams, incoming, compression)
+    : channelsReply(session, execProtocols, incoming)
 }
 
 function streamsOf(query: URLSearchParams): Pick<ExecParams, 'stdin' | 'stdout' | 'stderr' | 'tty'> {

@@ -2,13 +2,13 @@
 
 import { type FieldError, field, invalid, invalidObject } from '../../api/validation/field-path.js'
 import { codeOf, messageOf } from '../../base/errors.js'
+import { toBase64 } from '../../http/channels.js'
+import type { Incoming, MessageSocket, Reply } from '../../http/listener.js'
+import { offeredProtocols } from '../../http/negotiate.js'
 import type { Context } from '../../kernel/context.js'
 import { type KubeletProtocol, kubeletName, type LogsParams } from '../../node/kubelet/protocol.js'
 import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
-import type { Incoming, MessageSocket, Reply } from '../ports/listener.js'
 import type { Lookup } from '../watch-cache/lookup.js'
-import { toBase64 } from './channels.js'
-import { offeredProtocols } from './negotiate.js'
 import { containerOf, kubeletError, nodeOf, podOf } from './pod.js'
 
 type Options = Omit<LogsParams, 'namespace' | 'pod' | 'container'>

@@ -1,17 +1,15 @@
 /** The subresources that stream, by name. */
 import type { Registry } from '../../api/registry.js'
+import type { CreateHeaderCompression } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { UnstoredAdmission } from '../admission/unstored.js'
 import type { StreamHandler } from '../pipeline/pipeline.js'
 import type { ResourceTarget } from '../pipeline/request.js'
-import type { CreateHeaderCompression } from '../ports/listener.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { execAnswer } from './exec.js'
 import { logAnswer } from './log.js'
 import { portForwardReply } from './port-forward.js'
 import { proxyReply } from './proxy.js'
-import { spdyChannelsReply } from './spdy-channels.js'
-import { asksForSpdy } from './upgrade.js'
 
 export interface StreamsOptions {
   readonly context: Context
@@ -29,10 +27,7 @@ export function createStreams(options: StreamsOptions): (target: ResourceTarget)
       await options.admission.connect(call, call.target as ResourceTarget)
       return handler(call, incoming)
     }
-  const exec: StreamHandler = admitted(async (call, incoming) => {
-    const answer = await execAnswer(call, options)
-    return asksForSpdy(incoming) ? spdyChannelsReply(answer, incoming, options.compression) : answer
-  })
+  const exec: StreamHandler = admitted((call, incoming) => execAnswer(call, incoming, options))
   const proxy: StreamHandler = admitted((call, incoming) => proxyReply(call, incoming, options))
   const handlers: Readonly<Record<string, StreamHandler>> = {
     'pods/log': (call, incoming) => logAnswer(call, incoming, options),

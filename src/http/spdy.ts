@@ -3,9 +3,9 @@
  * its direction. No flow control of streams: the clients (moby/spdystream) have none, so a reader that does not read
  * holds up its connection. draft-mbelshe-httpbis-spdy-00; versions in frames are 3.
  */
-import { joinBytes } from '../../base/bytes.js'
-import type { ByteDuplex, CreateHeaderCompression, HeaderCompression } from '../ports/listener.js'
+import { joinBytes } from '../base/bytes.js'
 import { ByteQueue } from './byte-queue.js'
+import type { ByteDuplex, CreateHeaderCompression, HeaderCompression } from './listener.js'
 import { spdyDictionary } from './spdy-dictionary.js'
 
 export interface SpdyStream {

@@ -1,6 +1,6 @@
 /** One node:http2 stream as a request and its response writer. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2'
-import type { ClientCertificate, Incoming } from '../ports/listener.js'
+import type { ClientCertificate, Incoming } from '../listener.js'
 import { clientGone, headerValues, readBody } from './incoming.js'
 import type { Headers, Outlet } from './outlet.js'
 

@@ -1,6 +1,6 @@
 /** How the listener's TLS is set up: its own certificate, others by the name that a client calls, and the ciphers that are spoken. */
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
-import type { ListenOptions, NamedCertificate } from '../ports/listener.js'
+import type { ListenOptions, NamedCertificate } from '../listener.js'
 
 /** Options of a server that shows the right certificate to everybody. */
 export function tlsOptions(options: ListenOptions): SecureContextOptions & { SNICallback?: SniCallback } {

@@ -1,7 +1,7 @@
 /** Which CA vouches for a client's certificate, where users and front proxies have different ones: TLS itself only says that one does. */
 import { X509Certificate } from 'node:crypto'
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls'
-import type { ClientCertificate, ListenOptions } from '../ports/listener.js'
+import type { ClientCertificate, ListenOptions } from '../listener.js'
 
 export interface Vouchers {
   /** What to add to a certificate that TLS has found good. */

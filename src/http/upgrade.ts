@@ -1,6 +1,6 @@
 /** The handshakes of connections that are taken over other than as a plain WebSocket: SPDY/3.1, bare or inside one. */
-import { ApiError, badRequest } from '../../api/meta/status.js'
-import type { ByteDuplex, Incoming, MessageSocket, Reply } from '../ports/listener.js'
+import { ApiError, badRequest } from '../api/meta/status.js'
+import type { ByteDuplex, Incoming, MessageSocket, Reply } from './listener.js'
 import { splitList } from './negotiate.js'
 
 /** Whether the client asks for SPDY/3.1 itself. */

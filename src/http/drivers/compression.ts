@@ -1,6 +1,6 @@
 /** HeaderCompression on node:zlib: one deflate and one inflate stream for the life of a connection. */
 import { constants, createDeflate, createInflate, type Deflate, type Inflate } from 'node:zlib'
-import type { CreateHeaderCompression } from '../ports/listener.js'
+import type { CreateHeaderCompression } from '../listener.js'
 
 export const createHeaderCompression: CreateHeaderCompression = (dictionary) => {
   const deflate = createDeflate({ dictionary })

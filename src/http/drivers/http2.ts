@@ -3,7 +3,7 @@
 import { constants, createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2'
 import type { TLSSocket } from 'node:tls'
 import { relayedSocket } from '../../kernel/drivers/relayed-socket.js'
-import type { Incoming, ListenOptions } from '../ports/listener.js'
+import type { Incoming, ListenOptions } from '../listener.js'
 import { httpLimits } from './http-limits.js'
 import { Http2Request, type Peer } from './http2-request.js'
 import { certificateOf } from './incoming.js'

@@ -1,6 +1,6 @@
 /** A Node stream as a ByteDuplex. */
 import type { Duplex } from 'node:stream'
-import type { ByteDuplex } from '../ports/listener.js'
+import type { ByteDuplex } from '../listener.js'
 
 export function duplexOf(socket: Duplex): ByteDuplex {
   // A close follows, and who writes is told.

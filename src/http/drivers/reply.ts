@@ -2,7 +2,7 @@
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { Feed, later, over } from '../../base/feed.js'
-import type { Incoming, Reply } from '../ports/listener.js'
+import type { Incoming, Reply } from '../listener.js'
 import type { Headers, Outlet } from './outlet.js'
 
 /** Bodies over this many bytes are compressed for who asks for it (apiserver writers.go defaultGzipThresholdBytes). */

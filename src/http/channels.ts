@@ -3,10 +3,21 @@
  * forerunners). Also their form in text messages, where the number is a digit and the bytes are base64. v5 adds the
  * half-close: channel 255 names a channel that gets no more bytes.
  */
-import { ApiError, badRequest } from '../../api/meta/status.js'
-import type { Answer, ChannelSession } from '../pipeline/request.js'
-import type { Incoming, MessageSocket, Reply } from '../ports/listener.js'
+import { ApiError, badRequest } from '../api/meta/status.js'
+import type { Incoming, MessageSocket, Reply } from './listener.js'
 import { offeredProtocols } from './negotiate.js'
+
+/** A duplex byte session of the exec family, over numbered channels (remotecommand v5). */
+export interface ChannelSession {
+  /** Runs until the session is over. `receive` yields (channel, bytes) from the client, `close` marks its half-close (v5's 255). */
+  run(io: {
+    readonly protocol: string
+    send(channel: number, bytes: Uint8Array): Promise<void>
+    receive: AsyncIterable<
+      { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array } | { readonly type: 'close'; readonly channel: number }
+    >
+  }): Promise<void>
+}
 
 /** v5's channel that closes others. */
 const closeChannel = 255
@@ -16,17 +27,17 @@ type Received =
   | { readonly type: 'close'; readonly channel: number }
 
 /** Accepts a WebSocket for a session of channels. Throws ApiError 400 or 403. */
-export function channelsReply(answer: Extract<Answer, { type: 'connect' }>, incoming: Incoming): Reply {
+export function channelsReply(session: ChannelSession, protocols: readonly string[], incoming: Incoming): Reply {
   if (incoming.upgrade !== 'websocket') throw badRequest('Upgrade request required')
   const offered = offeredProtocols(incoming.headers)
-  const protocol = offered.length === 0 ? '' : offered.find((one) => answer.protocols.includes(one))
-  if (protocol === undefined || (protocol === '' && !answer.protocols.includes('')))
+  const protocol = offered.length === 0 ? '' : offered.find((one) => protocols.includes(one))
+  if (protocol === undefined || (protocol === '' && !protocols.includes('')))
     throw new ApiError(
       403,
       'Forbidden',
-      `unable to negotiate a subprotocol: client offers [${offered.join(' ')}], server supports [${answer.protocols.join(' ')}]`,
+      `unable to negotiate a subprotocol: client offers [${offered.join(' ')}], server supports [${protocols.join(' ')}]`,
     )
-  return { type: 'websocket', protocol, headers: {}, run: (socket) => runChannels(socket, answer.session) }
+  return { type: 'websocket', protocol, headers: {}, run: (socket) => runChannels(socket, session) }
 }
 
 /** Runs a session over the channels of a socket. */

@@ -1,8 +1,8 @@
 /** A session of channels over SPDY/3.1: each channel is a stream that the client opens, named by its header streamType. */
 
-import type { Answer, ChannelSession } from '../pipeline/request.js'
-import type { CreateHeaderCompression, Incoming, Reply } from '../ports/listener.js'
 import { ByteQueue } from './byte-queue.js'
+import type { ChannelSession } from './channels.js'
+import type { CreateHeaderCompression, Incoming, Reply } from './listener.js'
 import { type SpdyStream, serveSpdy } from './spdy.js'
 import { spdyReply } from './upgrade.js'
 
@@ -14,23 +14,23 @@ type Received =
   | { readonly type: 'data'; readonly channel: number; readonly bytes: Uint8Array }
   | { readonly type: 'close'; readonly channel: number }
 
+/** The session starts when the client has opened a stream of each of `streamTypes`. */
 export function spdyChannelsReply(
-  answer: Extract<Answer, { type: 'connect' }>,
+  session: ChannelSession,
+  streamTypes: readonly string[],
   incoming: Incoming,
   compression: CreateHeaderCompression,
 ): Reply {
   return spdyReply(incoming, protocols, async (duplex, protocol) => {
     // The first protocol has neither resize nor, before v3, is it sent.
-    const expected = (answer.streams ?? []).filter(
-      (name) => name !== 'resize' || protocol === 'v4.channel.k8s.io' || protocol === 'v3.channel.k8s.io',
-    )
+    const expected = streamTypes.filter((name) => name !== 'resize' || protocol === 'v4.channel.k8s.io' || protocol === 'v3.channel.k8s.io')
     const streams = new Map<string, SpdyStream>()
     let started = false
     await serveSpdy(duplex, compression, (stream) => {
       streams.set(stream.headers.get('streamtype') ?? '', stream)
       if (started || !expected.every((name) => streams.has(name))) return
       started = true
-      void runSession(answer.session, streams, protocol).then(
+      void runSession(session, streams, protocol).then(
         () => duplex.end(),
         () => duplex.destroy(),
       )

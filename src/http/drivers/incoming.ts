@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls'
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
-import type { ClientCertificate, Incoming } from '../ports/listener.js'
+import type { ClientCertificate, Incoming } from '../listener.js'
 import { ownTurn } from './own-turn.js'
 import type { Vouchers } from './vouchers.js'
 
