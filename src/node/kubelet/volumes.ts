@@ -27,6 +27,8 @@ export interface VolumeFile {
   readonly bytes: Uint8Array
   /** Permission bits. */
   readonly mode: number
+  /** A credential: where the kubelet may change owners, only this user and the fsGroup can read it, and `mode` does not apply. */
+  readonly owner?: number
 }
 
 export type VolumeContent =
@@ -215,7 +217,7 @@ async function projectedFiles({ name, projected }: Volume, sources: VolumeSource
     if (source.downwardAPI) files.push(...downwardFiles(source.downwardAPI.items ?? [], mode, sources))
     if (source.clusterTrustBundle) {
       const anchors = trustAnchors(source.clusterTrustBundle, await sources.trustBundles())
-      files.push({ path: source.clusterTrustBundle.path, bytes: encoder.encode(anchors), mode: runsAsOther(sources.pod) ? 0o644 : mode })
+      files.push({ path: source.clusterTrustBundle.path, bytes: encoder.encode(anchors), ...credentialAccess(sources.pod, mode) })
     }
     if (source.podCertificate) {
       const { key, certificates } = await sources.podCertificate(`${name}/${i}`, source.podCertificate)
@@ -225,24 +227,25 @@ async function projectedFiles({ name, projected }: Volume, sources: VolumeSource
         [keyPath, key],
         [certificateChainPath, certificates],
       ] as const)
-        if (path) files.push({ path, bytes: encoder.encode(text), mode: runsAsOther(sources.pod) ? 0o644 : mode })
+        if (path) files.push({ path, bytes: encoder.encode(text), ...credentialAccess(sources.pod, mode) })
     }
     if (source.serviceAccountToken) {
       const { path, audience, expirationSeconds } = source.serviceAccountToken
       const token = await sources.token({ audience, expirationSeconds: expirationSeconds ?? 3600 })
-      files.push({ path, bytes: encoder.encode(token), mode: runsAsOther(sources.pod) ? 0o644 : mode })
+      files.push({ path, bytes: encoder.encode(token), ...credentialAccess(sources.pod, mode) })
     }
   }
   // Of two sources with the same path, the later one wins.
   return [...new Map(files.map((file) => [file.path, file])).values()]
 }
 
-function runsAsOther(pod: Pod): boolean {
-  const users = [
-    pod.spec?.securityContext?.runAsUser,
-    ...(pod.spec?.containers ?? []).map(({ securityContext }) => securityContext?.runAsUser),
-  ]
-  return users.some((user) => user !== undefined && user !== 0) || pod.spec?.securityContext?.fsGroup !== undefined
+/** Credentials are private when the pod has an fsGroup or all its containers run as one user (upstream's FsUserFrom). */
+function credentialAccess({ spec }: Pod, mode: number): Pick<VolumeFile, 'mode' | 'owner'> {
+  const { runAsUser, fsGroup } = spec?.securityContext ?? {}
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? []), ...(spec?.ephemeralContainers ?? [])]
+  const users = new Set(containers.map(({ securityContext }) => securityContext?.runAsUser ?? runAsUser))
+  const [user] = users.size === 1 ? users : []
+  return user === undefined && fsGroup === undefined ? { mode } : { mode: 0o644, owner: user ?? 0 }
 }
 
 /** The paths, relative to this volume, at which containers mount other volumes. */

@@ -93,11 +93,12 @@ async function writeAtomically(directory: string, files: readonly VolumeFile[], 
   const name = `..${new Date().toISOString().replace(/[-:T]/g, '_').slice(0, 19)}.${randomBytes(5).readUIntBE(0, 5)}`
   const fresh = join(directory, name)
   await makeReadable(fresh)
-  for (const { path, bytes, mode } of files) {
+  for (const { path, bytes, mode, owner } of files) {
     const at = join(fresh, path)
     await makeReadable(dirname(at))
     await writeFile(at, bytes)
-    await chmod(at, mode | (fsGroup === undefined ? 0 : 0o440))
+    const isPrivate = owner !== undefined && (await tryChown(at, owner, fsGroup))
+    await chmod(at, (isPrivate ? 0o600 : mode) | (fsGroup === undefined ? 0 : 0o440))
     if (fsGroup !== undefined) await chown(at, -1, fsGroup).catch(() => {})
   }
   await symlink(name, join(directory, '..data_tmp')).catch(async () => {
@@ -107,6 +108,15 @@ async function writeAtomically(directory: string, files: readonly VolumeFile[], 
   await rename(join(directory, '..data_tmp'), data)
   await linkVisible(directory, new Set(files.map(({ path }) => path.split('/')[0] ?? path)))
   if (old !== undefined) await rm(join(directory, old), { recursive: true, force: true })
+}
+
+/** Without root, containers have their own user namespace, where these ids mean other users. */
+async function tryChown(path: string, user: number, group = -1): Promise<boolean> {
+  if (process.getuid?.() !== 0) return false
+  return chown(path, user, group).then(
+    () => true,
+    () => false,
+  )
 }
 
 /** The names a user sees are links through ..data: made for new ones, removed for those that are gone. */
