@@ -17,6 +17,11 @@ export const limits = {
   requestBodyBytesMax: 3 * 1024 * 1024,
   /** Nesting of a JSON or YAML document, as encoding/json's limit in Go. */
   documentDepthMax: 10_000,
+  /** Objects in a cluster. Each has an entry on the heap of the API server and of some controllers. */
+  objectsMax: 500_000,
+  /** An actor's heap limit at first, and after restarts caused by a full heap. */
+  heapMiBDefault: 512,
+  heapMiBMax: 8_192,
   /** Nodes in a cluster on the sim runtime. */
   simulatedNodesMax: 2_000,
 } as const

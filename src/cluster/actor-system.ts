@@ -1,6 +1,7 @@
 /** The thread host, the supervision tree, and the actor through which the main thread sends messages. */
 
 import { CodedError } from '../base/errors.js'
+import { limits } from '../base/limits.js'
 import { createRandom } from '../base/random.js'
 import { createHttpTransport } from '../client/drivers/http.js'
 import type { Transport } from '../client/transport.js'
@@ -61,7 +62,8 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     entryOf,
     seed,
     watchdog: { hangMs },
-    heapMiBDefault: 512,
+    heapMiBDefault: limits.heapMiBDefault,
+    heapMiBMax: limits.heapMiBMax,
     spares: sparesOf(tree, spares),
     oversight: {
       onEvent(event) {

@@ -2,8 +2,10 @@
  * createStore(): the store's replicas without a cluster above them, asked by etcd's API. The tree, the threads and the files are a cluster's: a
  * data directory of either can be opened by the other.
  */
+
 import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
+import { limits } from '../base/limits.js'
 import { createRandom } from '../base/random.js'
 import { createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
@@ -77,7 +79,14 @@ class StoreRun {
     const warn = (message: string) => onLog?.({ at: Date.now(), level: 'warn', actor: 'cluster', message })
     const opening = await openEtcd(dataDir, settings, request, warn)
     if (!opening) throw new CodedError('StartFailed', 'Cannot start the store: it has no port')
-    const host = createThreadHost({ entryOf, seed, watchdog: { hangMs }, heapMiBDefault: 512, ...(onLog ? { onLog } : {}) })
+    const host = createThreadHost({
+      entryOf,
+      seed,
+      watchdog: { hangMs },
+      heapMiBDefault: limits.heapMiBDefault,
+      heapMiBMax: limits.heapMiBMax,
+      ...(onLog ? { onLog } : {}),
+    })
     this.#host = host
     const tree = storeTree(settings, { directory: dataDir.path, etcd: opening.listening, store: await storeOf(dataDir) })
     const clock = createSystemClock()

@@ -98,3 +98,15 @@ t.test('memory outside the heap has a bound, too', async (t) => {
     )
   })
 })
+
+t.test('an actor that outgrows its heap gets a larger one, up to the maximum', async (t) => {
+  await onThreads(tree([worker('a')]), { more: { heapMiBMax: 160, watchdog: { hangMs: 0 } } }, async (stage) => {
+    const use = (MiB: number) => codeOf(stage.echo('a').call('leak', { MiB }, { timeoutMs: 60_000 }))
+    await stage.host.fault('a', { id: 'fill', layer: 'actor', type: 'out-of-memory' })
+    await back(stage, 'a', 2)
+    t.equal(await use(120), 'ActorDown', 'an injected fault does not raise the limit')
+    await back(stage, 'a', 3)
+    t.equal(await use(120), 'ok')
+    t.equal(await use(220), 'ActorDown')
+  })
+})

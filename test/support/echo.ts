@@ -17,7 +17,7 @@ export interface EchoProtocol extends Protocol {
     /** Asks to be stopped. */
     finish: { params: Record<string, never>; result: Record<string, never> }
     exit: { params: Record<string, never>; result: never }
-    leak: { params: Record<string, never>; result: never }
+    leak: { params: { MiB?: number }; result: number }
     /** Keeps so much memory outside its heap. */
     hoard: { params: { MiB: number }; result: Record<string, never> }
     later: { params: { ms: number }; result: number }
@@ -72,12 +72,13 @@ export const echoActor: Behaviour<EchoProtocol, { initFails?: boolean; initTakes
           return {}
         },
         exit: () => process.exit(7),
-        async leak() {
+        async leak({ MiB = Number.POSITIVE_INFINITY }) {
           const hoard: unknown[] = []
-          for (;;) {
+          while (hoard.length * 8000 < MiB * 2 ** 20) {
             for (let i = 0; i < 500; i++) hoard.push(new Array(1000).fill(hoard.length))
             await sleep(context.clock, 0)
           }
+          return hoard.length
         },
         hoard({ MiB }) {
           hoarded.push(new Uint8Array(MiB * 2 ** 20).fill(1))

@@ -9,12 +9,13 @@
 
 import { ApiError, type GroupResource, serverTimeout, timeout } from '../../api/meta/status.js'
 import { CodedError, codeOf } from '../../base/errors.js'
+import { limits } from '../../base/limits.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { StoreClient } from '../../store/client.js'
 import type { Compare, KeyValue, Operation, TxnResult } from '../../store/protocol.js'
 import type { ResourceCache } from '../watch-cache/resource-cache.js'
 import type { WatchCache } from '../watch-cache/watch-cache.js'
-import { noSpace } from './no-space.js'
+import { noSpace, tooManyObjects } from './no-space.js'
 import { type Caller, freshnessTimeoutMs } from './read.js'
 
 /** What else must hold and be done for a write. */
@@ -78,6 +79,7 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
 
   return {
     async commit(write, caller) {
+      if (write.expected === 0 && watchCache.size >= limits.objectsMax && !write.resourceCache.get(write.key)) throw tooManyObjects()
       const before = watchCache.revision
       for (let i = 0; ; i++) {
         try {

@@ -40,6 +40,8 @@ const unclaimedEventsMax = 4_096
 
 export interface WatchCache {
   readonly revision: number
+  /** The number of objects of all served resources. */
+  readonly size: number
   /** The store has forgotten what was before this revision; nobody is to read it here either, be it as it was. */
   compacted: number
   /** The kind's part; made, and filled with what is there, at the first call. */
@@ -100,6 +102,12 @@ class StoreWatchCache implements WatchCache {
     this.filled = new Promise((resolve) => {
       this.#markFilled = resolve
     })
+  }
+
+  get size(): number {
+    let size = 0
+    for (const resourceCache of this.#resources.values()) size += resourceCache.size
+    return size
   }
 
   resource(kind: StorageOf): ResourceCache {

@@ -23,6 +23,7 @@ import type { Protocol } from '../protocol.js'
 import type { ReportedWait } from '../wait-graph.js'
 import { type ControlClient, connectControl } from './control.js'
 import { type HostDirectory, joinAsGuest, type Member } from './guest.js'
+import { HeapLimits } from './heap-limits.js'
 import { createLauncher, type Launcher } from './launcher.js'
 import type { FromThread, ThreadStart, ToThread } from './messages.js'
 import { createSystemClock } from './platform.js'
@@ -40,6 +41,8 @@ export interface ThreadHostOptions {
   readonly seed: string
   readonly watchdog: WatchdogOptions
   readonly heapMiBDefault: number
+  /** The limit up to which an actor that filled its heap is restarted with a larger one. Default: limits never grow. */
+  readonly heapMiBMax?: number
   /**
    * Spare threads to keep ready, by entry: a successor that finds one starts at once, one that finds another entry's has only its
    * code to load. Default none: each costs as much memory as an actor that does nothing, 8 to 12 MiB, and saves some tens of milliseconds.
@@ -76,6 +79,7 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
   const watchdog = createWatchdog(options.watchdog)
   const launcher = createLauncher()
   const vessels = createVessels(options)
+  const heaps = new HeapLimits(options.heapMiBDefault, options.heapMiBMax)
   const oversight = createOversight(options.oversight ?? {}, {
     clock: createSystemClock({ unref: true }),
     park: (name, parked) => members.get(name)?.post({ type: 'park', parked }),
@@ -128,7 +132,8 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
   return {
     start(spec, onRequest) {
       const { address, slot } = register(spec.role, spec.name)
-      const thread = new Thread(spec, address, slot, {
+      const thread = new Thread({ ...spec, heapMiB: heaps.of(spec) }, address, slot, {
+        heaps,
         options,
         watchdog,
         launcher,
@@ -190,6 +195,7 @@ interface Surroundings {
   readonly watchdog: Watchdog
   readonly launcher: Launcher
   readonly vessels: Vessels
+  readonly heaps: HeapLimits
   readonly faults: FaultTable
   readonly oversight: Oversight
   readonly intake: TraceIntake
@@ -229,6 +235,8 @@ class Thread implements Incarnation, Member {
   #resolveGone: () => void = () => {}
   #isOver = false
   #isClosed = false
+  /** A fault fills its heap, which shows nothing about how much it needs. */
+  #hasHeapFault = false
   #loaded: () => void = () => {}
   #stopping: Promise<ExitReason> | undefined
   /** Timers that terminate the thread unless it ends itself first, by their limit. */
@@ -266,6 +274,7 @@ class Thread implements Incarnation, Member {
     this.exit = new Promise((resolve) => {
       this.#resolveExit = resolve
     })
+    void this.exit.then(({ type }) => type === 'out-of-memory' && !this.#hasHeapFault && around.heaps.exhausted(spec))
     this.gone = new Promise((resolve) => {
       this.#resolveGone = resolve
     })
@@ -435,6 +444,7 @@ class Thread implements Incarnation, Member {
 
   async fault(spec: FaultSpec) {
     this.#around.intake.fault(this.address, `${spec.layer} ${spec.type} (${spec.id})`)
+    if (spec.type === 'out-of-memory') this.#hasHeapFault = true
     const expectHang = (): void => {
       if (spec.layer === 'actor' && spec.type === 'hang') this.#around.watchdog.expectHang(this, spec.forMs ?? Number.POSITIVE_INFINITY)
     }
