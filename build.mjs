@@ -24,7 +24,10 @@ const { build, transform } = await import('esbuild')
 
 const forPackage = has('--package') || has('--prepare')
 const filesIn = (dir) => (existsSync(dir) ? readdirSync(dir, { recursive: true }).map((file) => join(dir, file.replaceAll('\\', '/'))) : [])
-const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])].flatMap(filesIn).filter((file) => /(?<!\.d)\.ts$/.test(file))
+const dashboardUi = 'src/dashboard/ui'
+const sources = ['src', 'actors', ...(forPackage ? [] : ['test'])]
+  .flatMap(filesIn)
+  .filter((file) => /(?<!\.d)\.ts$/.test(file) && !file.startsWith(dashboardUi))
 const outputOf = (source, extension = '.js') => join('dist', source.replace(/\.ts$/, extension))
 const modifiedAt = (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
 const scriptModifiedAt = modifiedAt('build.mjs')
@@ -150,6 +153,37 @@ async function bundleGrpc() {
   write(grpcBundle, outputFiles[0].text.replaceAll('new Date()', 'new Date(__realTime.now())'))
 }
 
+/** The dashboard's page, with the licence of every package in it. */
+async function bundleDashboard() {
+  const outdir = 'dist/src/dashboard/assets'
+  const licenses = join(outdir, 'licenses.txt')
+  if (modifiedAt(licenses) >= Math.max(newest, ...['package-lock.json', ...filesIn(dashboardUi)].map(modifiedAt))) return
+  rmSync(outdir, { recursive: true, force: true })
+  const { metafile } = await build({
+    entryPoints: ['main.tsx', 'page.html', 'icon.svg'].map((file) => join(dashboardUi, file)),
+    loader: { '.html': 'copy', '.svg': 'copy' },
+    outdir,
+    outExtension: { '.js': '.mjs' },
+    target: ['chrome120', 'firefox121', 'safari17'],
+    format: 'esm',
+    bundle: true,
+    splitting: true,
+    minify: true,
+    metafile: true,
+    logLevel: 'error',
+  })
+  const packages = new Set(Object.keys(metafile.inputs).flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []))
+  const licenseOf = (dir) =>
+    join(
+      dir,
+      readdirSync(dir).find((name) => /^licen[sc]e/i.test(name)),
+    )
+  write(
+    licenses,
+    [...packages].map((dir) => `${dir.split('node_modules/').at(-1)}\n\n${readFileSync(licenseOf(dir), 'utf8')}`).join('\n\n'),
+  )
+}
+
 const commonJsDir = 'dist/src/commonjs'
 
 /** Jest's sandbox has no import(). There, this file loads itself again through Node's own loader. */
@@ -259,4 +293,10 @@ const lastWasPackage = !existsSync('dist/test')
 if (has('--clean') || forPackage || lastWasPackage) rmSync('dist', { recursive: true, force: true })
 await finish([...sources.map(compile), bundleGrpc()])
 removeOrphans()
-await finish([...programs.map(bundleProgram), bundleCommonJs(), writeDescriptions(), ...(forPackage ? [writeDeclarations()] : [])])
+await finish([
+  ...programs.map(bundleProgram),
+  bundleCommonJs(),
+  bundleDashboard(),
+  writeDescriptions(),
+  ...(forPackage ? [writeDeclarations()] : []),
+])

@@ -23,6 +23,10 @@ export class ActiveRuns {
     return runPlan(stage, plan, { ...options, signal, onEvent }).finally(onHealed)
   }
 
+  names(): string[] {
+    return [...this.#runs.values()].map(({ name }) => name)
+  }
+
   /** Resolves with the plans' names when their faults are healed. */
   cancelAll(): Promise<string[]> {
     return Promise.all(

@@ -444,6 +444,10 @@ export class Injections {
     return injection
   }
 
+  list(): Pick<Injection, 'id' | 'fault' | 'actors'>[] {
+    return [...this.#live.values()].map(({ id, fault, actors }) => ({ id, fault, actors }))
+  }
+
   /** Throws code 'NoSuchFault'. */
   async heal(id: string): Promise<number> {
     const injection = this.#live.get(id)

@@ -1,8 +1,9 @@
-/** The command socket's routes for checkpoints, the clock and nodes: POST /control/NAME, with JSON in and out. */
+/** The command socket's routes for checkpoints, the clock, nodes and the dashboard: POST /control/NAME, with JSON in and out. */
 import { type IncomingMessage, request } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { CodedError, fromWire, messageOf, type WireError } from '../base/errors.js'
 import type { CallOptions, Checkpoint, Cluster, NodeOptions } from '../index.js'
+import { dashboardControls } from './dashboard-control.js'
 
 /** Each holds a copy of all objects. */
 const checkpointsMax = 32
@@ -26,6 +27,7 @@ function controlsOf(cluster: Cluster) {
         )
       return cluster.reset(name === undefined ? undefined : checkpoints.get(name), options)
     },
+    ...dashboardControls(cluster),
     now,
     advance: ({ duration, ...options }: CallOptions & { readonly duration: string }) => cluster.clock.advance(duration, options).then(now),
     'node-list': () => cluster.nodes.list(),

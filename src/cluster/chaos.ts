@@ -50,6 +50,8 @@ export interface ClusterChaos {
    * until their spec changes. Resolves with the names of what was stopped.
    */
   healAll(): Promise<string[]>
+  /** The faults from inject() that have not been healed, and the names of the plans that are injecting faults. */
+  active(): { faults: { readonly id: string; readonly fault: Fault; readonly actors: readonly string[] }[]; plans: string[] }
   /** Starts the invariant and convergence checks of run(), for use with inject(). Call stop() on the result. */
   monitor(): Promise<ClusterMonitor>
   /**
@@ -204,6 +206,7 @@ export function createClusterChaos(
       const [, late] = await Promise.all([healed.add(await storedChaosIds(store).catch(() => [])), runs.cancelAll()])
       return [...plans, ...late, ...faults]
     },
+    active: () => ({ faults: injections?.list() ?? [], plans: runs.names() }),
     monitor: async () => running().monitor(),
     install: async () => {
       const [place, self] = [running(), context()]

@@ -101,8 +101,13 @@ export const layers: Readonly<Record<string, Layer>> = {
     faces: ['store', 'apiserver'],
     also: ['^src/(apiserver/pipeline/router|sim/directed/variety)[.]ts$'],
   },
+  // Runs beside the supervisor, so it works without the API server. It has its own entry point. ui/ runs in a browser.
+  dashboard: {
+    may: ['base', 'kernel', 'api', 'client', 'chaos', 'cluster', 'trace'],
+    faces: ['store', 'scheduler'],
+  },
   cli: {
-    may: ['hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
+    may: ['dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
       '^src/(index|sim/(run|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',
@@ -131,7 +136,7 @@ export const packages: Readonly<Record<string, string>> = {
   piscina: '^src/kernel/thread/pool[.]ts$',
   msgpackr: '^src/kernel/codec[.]ts$',
   nanoid: '^src/base/ids[.]ts$',
-  ws: '^src/http/drivers/[^/]+[.]ts$',
+  ws: '^src/http/drivers/[^/]+[.]ts$|^src/dashboard/drivers/',
   re2js: '^src/api/regex[.]ts$',
   yaml: '^src/api/codec/yaml[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',
@@ -144,6 +149,11 @@ export const packages: Readonly<Record<string, string>> = {
   'https-proxy-agent': '^src/images/drivers/http[.]ts$',
   vitest: '^src/runners/vitest[.]ts$',
   'jest-environment-node': '^src/runners/jest-environment[.]ts$',
+  preact: '^src/dashboard/ui/',
+  uplot: '^src/dashboard/ui/',
+  diff: '^src/dashboard/ui/',
+  '@xterm/xterm': '^src/dashboard/ui/',
+  '@xterm/addon-fit': '^src/dashboard/ui/',
   picocolors: '^src/cli/',
 }
 

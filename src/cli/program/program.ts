@@ -4,6 +4,7 @@ import { Command } from 'commander'
 import type { Run } from './arguments.js'
 import { addChaos } from './chaos.js'
 import { addControl } from './control.js'
+import { addDashboard } from './dashboard.js'
 import { addEnvtest } from './envtest.js'
 import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
@@ -30,6 +31,7 @@ export function buildProgram(run: Run): Command {
     .enablePositionalOptions()
   addUp(program, run)
   addInspect(program, run)
+  addDashboard(program, run)
   addControl(program, run)
   addImage(program, run)
   addEnvtest(program, run)

@@ -1,0 +1,29 @@
+/** `troupe dashboard`. The cluster's own process serves the page, so the command returns at once. */
+import { openBrowser } from '../../dashboard/drivers/browser.js'
+import { sendControl } from '../control-socket.js'
+import type { DashboardAddress } from '../dashboard-control.js'
+import { exitCodes } from '../exit-codes.js'
+import { print } from '../output.js'
+import { registrationOf } from '../registry.js'
+
+interface DashboardFlags {
+  readonly name: string
+  readonly open: boolean
+  readonly port?: number
+  readonly json?: boolean
+  readonly stop?: boolean
+}
+
+const timeoutMs = 30_000
+
+export async function dashboard({ name, open, port, json = false, stop }: DashboardFlags): Promise<number> {
+  const { socket } = await registrationOf(name, 'start it with "troupe up"')
+  if (stop) {
+    await sendControl(socket, 'dashboard-stop', {}, timeoutMs)
+    return exitCodes.ok
+  }
+  const { singleUseUrl, ...address } = (await sendControl(socket, 'dashboard-start', { port }, timeoutMs)) as DashboardAddress
+  print(address, json, ({ url }) => url)
+  if (open && !(await openBrowser(singleUseUrl))) process.stderr.write('Cannot start a browser. Open the URL above.\n')
+  return exitCodes.ok
+}

@@ -1,0 +1,39 @@
+/** A real cluster, its dashboard, and a page of the system's Chromium. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { chromium } from 'playwright-core'
+import { startDashboard } from '../../src/dashboard/drivers/dashboard.js'
+import { startCluster } from './cluster.js'
+
+const executablePath = process.env.TROUPE_CHROMIUM ?? ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find(existsSync)
+
+/** For tap's `skip`. */
+export const withoutChromium = executablePath ? false : 'Chromium is missing: apt-get install chromium, or set TROUPE_CHROMIUM'
+
+/** `problems` collects uncaught errors, policy violations and requests that leave the machine. Assert that it is empty. */
+export async function openPage(t) {
+  const args = ['--disable-gpu', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']
+  const browser = await chromium.launch({ executablePath, args })
+  t.teardown(() => browser.close())
+  const page = await browser.newPage({ viewport: { width: 1440, height: 860 }, reducedMotion: 'reduce' })
+  page.setDefaultTimeout(60_000)
+  const problems: string[] = []
+  page.on('pageerror', (error) => problems.push(error.stack ?? error.message))
+  page.on('console', (message) => /Content Security Policy/.test(message.text()) && problems.push(message.text()))
+  page.on('request', (request) => /^https?:\/\/(?!127\.0\.0\.1:)/.test(request.url()) && problems.push(request.url()))
+  /** Writes NAME.png into $TROUPE_SCREENSHOTS, if that is set. */
+  const screenshot = async (name: string) => {
+    if (process.env.TROUPE_SCREENSHOTS) await page.screenshot({ path: join(process.env.TROUPE_SCREENSHOTS, `${name}.png`) })
+  }
+  return { page, problems, screenshot }
+}
+
+export async function openDashboard(t, options = {}) {
+  const [cluster, browser] = await Promise.all([startCluster(t, { nodes: 1, runtime: 'sim', ...options }), openPage(t)])
+  const dashboard = await startDashboard(cluster)
+  await browser.page.goto(dashboard.url)
+  await browser.page.getByRole('navigation', { name: 'Views' }).waitFor({ state: 'attached' })
+  /** `route` is such as 'resources?type=pods'. */
+  const visit = (route: string) => browser.page.goto(new URL(`#/${route}`, dashboard.url).href)
+  return { ...browser, cluster, dashboard, visit }
+}
