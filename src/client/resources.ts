@@ -28,13 +28,13 @@ import type {
 } from '../api/types/core-v1.js'
 import type { EndpointSlice } from '../api/types/discovery-v1.js'
 import type { ObjectMeta } from '../api/types/meta-v1.js'
-import type { IPAddress, ServiceCIDR } from '../api/types/networking-v1.js'
+import type { Ingress, IngressClass, IPAddress, ServiceCIDR } from '../api/types/networking-v1.js'
 import type { PodDisruptionBudget } from '../api/types/policy-v1.js'
 import type { ClusterRole } from '../api/types/rbac-v1.js'
 import type { DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice } from '../api/types/resource-v1.js'
 import type { DeviceTaintRule } from '../api/types/resource-v1alpha3.js'
 import type { PodGroup } from '../api/types/scheduling-v1alpha2.js'
-import type { CSINode, StorageClass, VolumeAttributesClass } from '../api/types/storage-v1.js'
+import type { CSIDriver, CSINode, StorageClass, VolumeAttachment, VolumeAttributesClass } from '../api/types/storage-v1.js'
 import type { StorageVersionMigration } from '../api/types/storagemigration-v1beta1.js'
 
 /** What a client must know of any object: the fields all of them have. */
@@ -101,6 +101,8 @@ export const subjectAccessReviews = resourceType<SubjectAccessReview>(
 )
 export const podDisruptionBudgets = resourceType<PodDisruptionBudget>('policy/v1', 'poddisruptionbudgets', 'PodDisruptionBudget')
 export const leases = resourceType<Lease>('coordination.k8s.io/v1', 'leases', 'Lease')
+export const ingresses = resourceType<Ingress>('networking.k8s.io/v1', 'ingresses', 'Ingress')
+export const ingressClasses = resourceType<IngressClass>('networking.k8s.io/v1', 'ingressclasses', 'IngressClass', false)
 export const ipAddresses = resourceType<IPAddress>('networking.k8s.io/v1', 'ipaddresses', 'IPAddress', false)
 export const serviceCidrs = resourceType<ServiceCIDR>('networking.k8s.io/v1', 'servicecidrs', 'ServiceCIDR', false)
 export const volumeAttributesClasses = resourceType<VolumeAttributesClass>(
@@ -110,6 +112,8 @@ export const volumeAttributesClasses = resourceType<VolumeAttributesClass>(
   false,
 )
 export const storageClasses = resourceType<StorageClass>('storage.k8s.io/v1', 'storageclasses', 'StorageClass', false)
+export const csiDrivers = resourceType<CSIDriver>('storage.k8s.io/v1', 'csidrivers', 'CSIDriver', false)
+export const volumeAttachments = resourceType<VolumeAttachment>('storage.k8s.io/v1', 'volumeattachments', 'VolumeAttachment', false)
 export const csiNodes = resourceType<CSINode>('storage.k8s.io/v1', 'csinodes', 'CSINode', false)
 export const endpointSlices = resourceType<EndpointSlice>('discovery.k8s.io/v1', 'endpointslices', 'EndpointSlice')
 export const validatingAdmissionPolicies = resourceType<ValidatingAdmissionPolicy>(

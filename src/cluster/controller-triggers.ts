@@ -78,6 +78,10 @@ export const controllerTriggers: Readonly<Record<string, readonly Trigger[]>> = 
   'persistentvolume-binder-controller': exists(api.persistentVolumeClaims, api.persistentVolumes),
   'persistentvolumeclaim-protection-controller': exists(api.persistentVolumeClaims),
   'persistentvolume-protection-controller': exists(api.persistentVolumes),
+  'persistentvolume-attach-detach-controller': [
+    { resource: api.persistentVolumes, has: 'spec.csi' },
+    { resource: api.nodes, has: 'status.volumesAttached' },
+  ],
   'persistentvolume-expander-controller': exists(api.persistentVolumeClaims),
   'volumeattributesclass-protection-controller': exists(api.volumeAttributesClasses),
   'ephemeral-volume-controller': [{ resource: api.pods, has: 'spec.volumes.ephemeral' }],

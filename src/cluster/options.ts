@@ -153,6 +153,7 @@ export interface ComponentSettings {
     readonly nodeStartupGraceMs?: number
     readonly nodeMonitorMs?: number
     readonly podsEndedMax?: number
+    readonly disableForceDetach?: boolean
     readonly endpointsPerSliceMax?: number
     readonly legacyTokenUnusedMs?: number
     readonly autoscaling?: {

@@ -62,6 +62,7 @@ export const controllerNames = [
   'persistentvolumeclaim-protection-controller',
   'persistentvolume-protection-controller',
   'volumeattributesclass-protection-controller',
+  'persistentvolume-attach-detach-controller',
   'persistentvolume-expander-controller',
   'ephemeral-volume-controller',
   'resourceclaim-controller',

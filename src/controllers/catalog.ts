@@ -54,6 +54,8 @@ const loaders = {
     (await import('./persistentvolume-protection/controller.js')).volumeProtectionController,
   'volumeattributesclass-protection-controller': async () =>
     (await import('./volumeattributesclass-protection/controller.js')).volumeAttributesClassProtectionController,
+  'persistentvolume-attach-detach-controller': async () =>
+    (await import('./persistentvolume-attach-detach/controller.js')).attachDetachController,
   'persistentvolume-expander-controller': async () => (await import('./persistentvolume-expander/controller.js')).volumeExpanderController,
   'ephemeral-volume-controller': async () => (await import('./ephemeral-volume/controller.js')).ephemeralVolumeController,
   'resourceclaim-controller': async () => (await import('./resourceclaim/controller.js')).resourceClaimController,

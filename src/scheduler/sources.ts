@@ -16,6 +16,7 @@ import { byNamespace } from '../client/indexer.js'
 import { createInformer, type Informer, type InformerOptions } from '../client/informer.js'
 import {
   type ApiObject,
+  csiDrivers,
   csiNodes,
   deviceClasses,
   deviceTaintRules,
@@ -34,6 +35,7 @@ import {
   services,
   statefulSets,
   storageClasses,
+  volumeAttachments,
 } from '../client/resources.js'
 import type { Context } from '../kernel/context.js'
 import type { Cache } from './cache.js'
@@ -45,9 +47,7 @@ import type { Nominator } from './nominator.js'
 import type { SchedulingQueue } from './queue.js'
 
 const replicationControllers = resourceType<ReplicationController>('v1', 'replicationcontrollers', 'ReplicationController')
-const csiDrivers = resourceType<CSIDriver>('storage.k8s.io/v1', 'csidrivers', 'CSIDriver', false)
 const storageCapacities = resourceType<CSIStorageCapacity>('storage.k8s.io/v1', 'csistoragecapacities', 'CSIStorageCapacity')
-const volumeAttachments = resourceType<VolumeAttachment>('storage.k8s.io/v1', 'volumeattachments', 'VolumeAttachment', false)
 const disruptionBudgets = resourceType<PodDisruptionBudget>('policy/v1', 'poddisruptionbudgets', 'PodDisruptionBudget')
 
 export interface Sources {

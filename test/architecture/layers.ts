@@ -141,7 +141,7 @@ export const packages: Readonly<Record<string, string>> = {
   yaml: '^src/api/codec/yaml[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',
   commander: '^src/cli/(main|program/[^/]+)[.]ts$',
-  '@noble/hashes': '^src/api/discovery/storage-version-hash[.]ts$',
+  '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec)[.]ts$',
   'tar-stream': '^src/images/drivers/tar[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',

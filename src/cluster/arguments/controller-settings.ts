@@ -33,6 +33,7 @@ export function controllerSettings(values: KubeControllerManagerValues, read: Re
   })
   return {
     ...given({
+      disableForceDetach: values['disable-force-detach-on-timeout'],
       podsEndedMax: values['terminated-pod-gc-threshold'],
       rootCa: path === undefined ? undefined : checkPem(flag, path, read(flag, path), 'CERTIFICATE'),
       nodeGraceMs: ms('node-monitor-grace-period'),

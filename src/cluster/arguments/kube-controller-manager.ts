@@ -101,6 +101,7 @@ export const kubeControllerManager = component(
       '8760h0m0s',
       'How long an auto-generated legacy token may be unused before it is cleaned up.',
     ),
+    'disable-force-detach-on-timeout': act('boolean', 'false', 'Do not force volumes off an unhealthy node after 6 minutes.'),
     'max-endpoints-per-slice': act('integer', '100', 'Maximum endpoints per EndpointSlice.', { min: 1, max: 1000 }),
     'allocate-node-cidrs': act('boolean', 'true on the oci runtime', 'Give a pod range to each Node that has none.'),
     'cluster-cidr': act('text', '10.244.0.0/16', 'IPv4 range for Pod IPs.'),
@@ -136,7 +137,7 @@ export const kubeControllerManager = component(
     ],
     [
       "Troupe's volume controllers have no such setting",
-      'attach-detach-reconcile-sync-period disable-attach-detach-reconcile-sync disable-force-detach-on-timeout enable-dynamic-provisioning enable-hostpath-provisioner flex-volume-plugin-dir pv-recycler-increment-timeout-nfs pv-recycler-minimum-timeout-hostpath pv-recycler-minimum-timeout-nfs pv-recycler-pod-template-filepath-hostpath pv-recycler-pod-template-filepath-nfs pv-recycler-timeout-increment-hostpath pvclaimbinder-sync-period volume-host-allow-local-loopback volume-host-cidr-denylist',
+      'attach-detach-reconcile-sync-period disable-attach-detach-reconcile-sync enable-dynamic-provisioning enable-hostpath-provisioner flex-volume-plugin-dir pv-recycler-increment-timeout-nfs pv-recycler-minimum-timeout-hostpath pv-recycler-minimum-timeout-nfs pv-recycler-pod-template-filepath-hostpath pv-recycler-pod-template-filepath-nfs pv-recycler-timeout-increment-hostpath pvclaimbinder-sync-period volume-host-allow-local-loopback volume-host-cidr-denylist',
     ],
     ['one version is served: 1.36', 'emulated-version'],
   ],

@@ -27,6 +27,8 @@ export interface ControllerSettings {
   readonly legacyTokenUnusedMs?: number
   /** Where volumes that are made for claims have their directories; absent: none are made. */
   readonly volumeDirectory?: string
+  /** --disable-force-detach-on-timeout */
+  readonly disableForceDetach?: boolean
   /** Pods that ended and may stay (--terminated-pod-gc-threshold); 0 or less: all of them. */
   readonly podsEndedMax?: number
   /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */

@@ -20,6 +20,7 @@ import type { Context } from '../../kernel/context.js'
 import type { Forwarder } from '../network/forwarder.js'
 import { addressAt, createAddressPool, parseCidr } from '../network/ipam.js'
 import type { Runtime, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
+import { Attachments } from './attachments.js'
 import { type KubeletConfig, reservedAddresses } from './config.js'
 import { ConfigError } from './environment.js'
 import { createEvictionManager } from './eviction.js'
@@ -92,6 +93,7 @@ function begin(
   const range = parseCidr(config.podCidr)
   const nodeIp = config.nodeIp ?? addressAt(range, 1)
   const recorder = createEventRecorder({ context, client, component: 'kubelet', host: config.node })
+  const attachments: Attachments = new Attachments({ context, client, node: config.node, changed: () => registration.refresh() })
   const registration = keepNodeRegistered({
     context,
     client,
@@ -100,6 +102,7 @@ function begin(
     config,
     nodeIp,
     pressure: () => eviction.pressure(),
+    volumesInUse: (current) => attachments.report(current),
   })
   const isSimulated = config.runtime === 'sim'
   // Services only feed environment variables, which simulated containers never read.
@@ -116,6 +119,7 @@ function begin(
     recorder,
     hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober: given.prober, recorder }),
     objects,
+    attachments,
     tokens: createTokenSource(client, clock),
     certificates: createPodCertificates({ context, client, objects, recorder, node: registration.node, createKey: createPodKey }),
     addresses: { ...pool, ...(mutated(config.mutants, 'addresses-forgotten') ? { take: () => {} } : {}) },
@@ -158,9 +162,10 @@ function begin(
     const syncStaticPods = async () => staticPods?.synchronize(() => podInformer.cache.list())
     await attempt(context, 'static pods', syncStaticPods)
     if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods)
-    repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, async () =>
-      removeOrphans(parts, await relist(), (uid) => Boolean(manager?.workers.has(uid) || staticPods?.has(uid))),
-    )
+    repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, async () => {
+      await removeOrphans(parts, await relist(), (uid) => Boolean(manager?.workers.has(uid) || staticPods?.has(uid)))
+      attachments.reconstruct(workers().map(({ state }) => state))
+    })
     repeat(context, 'volumes', isSimulated ? simulatedPeriodMs : volumeRefreshMs, async () => {
       for (const worker of workers()) await worker.refreshVolumes()
     })

@@ -46,6 +46,7 @@ export interface RegistrationParts {
   readonly nodeIp: string
   readonly recorder: EventRecorder
   pressure(): readonly string[]
+  volumesInUse(current: readonly string[] | undefined): string[]
 }
 
 /** Starts the loops; they end with the actor. */
@@ -71,6 +72,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         node = await ensureNode(parts, info)
         const before = node.status
         const wanted = nodeStatus(config, info, nodeIp, before, context.clock.now(), { problem, images, pressure: parts.pressure() })
+        wanted.volumesInUse = parts.volumesInUse(before?.volumesInUse)
         const status = statusPatch(wanted, before, context.clock.monotonic() - reportedAt >= reportMs)
         if (status) {
           node = await parts.client.patch(nodes, config.node, 'strategic', { status }, { subresource: 'status' })

@@ -5,6 +5,7 @@ import type { EventRecorder } from '../../client/events.js'
 import type { Context } from '../../kernel/context.js'
 import type { AddressPool } from '../network/ipam.js'
 import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
+import type { Attachments } from './attachments.js'
 import type { KubeletConfig } from './config.js'
 import type { HostPorts } from './host-ports.js'
 import type { ObjectCache } from './object-cache.js'
@@ -20,6 +21,7 @@ export interface KubeletParts {
   readonly client: Client
   readonly runtime: Runtime
   readonly volumes: Volumes
+  readonly attachments: Attachments
   readonly prober: Prober
   readonly recorder: EventRecorder
   readonly objects: ObjectCache

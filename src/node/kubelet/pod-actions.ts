@@ -68,6 +68,7 @@ function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: 
     secret: (name) => parts.objects.get(secrets, namespace, name, arrivedAt),
     claim: (name) => parts.objects.get(persistentVolumeClaims, namespace, name, arrivedAt),
     persistentVolume: (name) => parts.objects.get(persistentVolumes, '', name),
+    attached: (volume) => parts.attachments.acquire(state, volume),
     async trustBundles() {
       const inBeta = await parts.objects.list(clusterTrustBundles)
       return inBeta ?? parts.objects.list({ ...clusterTrustBundles, version: 'v1alpha1' })
@@ -112,7 +113,7 @@ async function placeVolume(
     return { hostPath: await parts.volumes.setUp(directory, { ...content, mountPoints }), generated: true, readOnly: true, managed: true }
   }
   const hostPath = await parts.volumes.setUp(directory, content)
-  if (persistentVolumeClaim?.readOnly) return { hostPath, readOnly: true }
+  if (persistentVolumeClaim?.readOnly || (content.type === 'host' && content.readOnly)) return { hostPath, readOnly: true }
   if (content.type !== 'empty') return { hostPath, managed: content.type === 'host' && content.managed === true }
   if (!content.memory) return { hostPath, managed: true }
   const inMemory = await parts.runtime.mountMemory(hostPath, content.memory)
@@ -325,6 +326,7 @@ export async function cleanUp(parts: KubeletParts, state: PodState, ground: PodG
   if (state.ip && ground.holdsAddress && !state.pod.spec?.hostNetwork) parts.addresses.release(state.ip)
   ground.holdsAddress = false
   await parts.volumes.remove(podDirectory(parts, state))
+  parts.attachments.release(state.pod.metadata.uid ?? '')
   parts.tokens.forget(state.pod.metadata.uid ?? '')
   parts.certificates.forget(state.pod.metadata.uid ?? '')
 }

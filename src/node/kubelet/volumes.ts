@@ -15,6 +15,7 @@ import type {
   Secret,
   Volume,
 } from '../../api/types/core-v1.js'
+import { type CsiVolumeId, cloudDiskDriver } from '../../api/volumes/attachment.js'
 import type { MemoryOptions } from '../runtime/runtime.js'
 import { ConfigError, decodeBase64, fieldValue, resourceValue } from './environment.js'
 import type { PodCredentials } from './pod-certificates.js'
@@ -48,6 +49,7 @@ export type VolumeContent =
       readonly hostType: string
       /** A provisioned or local PersistentVolume: fsGroup applies, and a new directory is writable by any user. */
       readonly managed?: boolean
+      readonly readOnly?: boolean
     }
   /** A volume type without a driver. Only simulated nodes can set it up. */
   | { readonly type: 'unsupported'; readonly message: string }
@@ -91,6 +93,8 @@ export interface VolumeSources {
   secret(name: string): Promise<Secret | undefined>
   claim(name: string): Promise<PersistentVolumeClaim | undefined>
   persistentVolume(name: string): Promise<PersistentVolume | undefined>
+  /** Waits until the volume is attached to this node, and returns the attacher's metadata. */
+  attached(volume: CsiVolumeId): Promise<Readonly<Record<string, string>>>
   /** All of them; undefined where the API has no such thing. */
   trustBundles(): Promise<readonly ClusterTrustBundle[] | undefined>
   /** By its place among the pod's volumes. */
@@ -155,6 +159,10 @@ async function claimContent(name: string, sources: VolumeSources): Promise<Volum
     throw new ConfigError(`error processing PVC ${sources.pod.metadata.namespace}/${name}: PVC is not bound`)
   const volume = await sources.persistentVolume(volumeName)
   if (!volume) throw new ConfigError(`persistentvolume "${volumeName}" not found`)
+  if (volume.spec?.csi?.driver === cloudDiskDriver) {
+    const { devicePath = '' } = await sources.attached(volume.spec.csi)
+    return { type: 'host', path: devicePath, hostType: 'Directory', managed: true, readOnly: volume.spec.csi.readOnly === true }
+  }
   const path = volume.spec?.hostPath?.path ?? volume.spec?.local?.path
   if (path === undefined) return { type: 'unsupported', message: `this node has no driver for persistent volume "${volumeName}"` }
   if (volume.spec?.volumeMode === 'Block') return { type: 'host', path, hostType: 'BlockDevice' }

@@ -3,7 +3,7 @@
  * a new timestamped directory, then one rename of the `..data` link, so that a reader never sees half an update.
  */
 import { randomBytes } from 'node:crypto'
-import { chmod, chown, lstat, mkdir, readdir, readFile, readlink, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { chmod, chown, lstat, mkdir, readdir, readFile, readlink, realpath, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { removeTree } from '../../../kernel/drivers/user-namespace.js'
 import type { VolumeFile, Volumes } from '../volumes.js'
@@ -18,7 +18,8 @@ export function createFileVolumes(): Volumes {
         case 'host':
           if (content.managed && content.hostType === 'DirectoryOrCreate') await makeRoot(content.path, 0o777)
           else await prepareHostPath(content.path, content.hostType)
-          return content.path
+          // An attached cloud disk is a symbolic link.
+          return content.managed && content.hostType === 'Directory' ? realpath(content.path) : content.path
         case 'empty':
           await makeRoot(directory, 0o777)
           return directory

@@ -1,4 +1,5 @@
 /** Tasks for the volume and device controllers. */
+import { attachmentName, cloudDiskDriver } from '../../../api/volumes/attachment.js'
 import * as api from '../../../client/resources.js'
 import { template, type User } from './user.js'
 
@@ -19,7 +20,28 @@ async function ephemeralVolume(user: User): Promise<void> {
   await user.expect(api.persistentVolumeClaims, 'scratch-data', 'is expanded', ({ status }) => status?.capacity?.['storage'] === '2Gi')
   await user.delete(api.pods, 'scratch')
   await user.expectGone(api.persistentVolumeClaims, 'scratch-data')
-  await user.expectList(api.persistentVolumes, '', 'none left', ({ length }) => length === 0)
+  await user.expectList(api.persistentVolumes, '!static', 'none left', ({ length }) => length === 0)
+}
+
+/** The task acts as the volume's attacher. */
+async function attachedVolume(user: User): Promise<void> {
+  const csi = { driver: cloudDiskDriver, volumeHandle: 'disk' }
+  const attachment = attachmentName(csi, 'node-1')
+  const common = { storageClassName: '', accessModes: ['ReadWriteOnce'] }
+  await user.create(
+    api.persistentVolumes,
+    'disk',
+    { spec: { ...common, csi, capacity: { storage: '1Gi' } } },
+    { labels: { static: 'true' } },
+  )
+  await user.create(api.persistentVolumeClaims, 'disk', { spec: { ...common, ...requesting('1Gi') } })
+  await user.create(api.pods, 'writer', {
+    spec: template('writer', { nodeName: 'node-1', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'disk' } }] }).spec,
+  })
+  await user.patch(api.volumeAttachments, attachment, { status: { attached: true } }, { subresource: 'status' })
+  await user.expect(api.pods, 'writer', 'runs', ({ status }) => status?.phase === 'Running')
+  await user.delete(api.pods, 'writer')
+  await user.expectGone(api.volumeAttachments, attachment)
 }
 
 async function attributesClass(user: User): Promise<void> {
@@ -47,4 +69,4 @@ async function taintedDevice(user: User): Promise<void> {
   await user.expectList(api.resourceClaims, '', 'none left', ({ length }) => length === 0)
 }
 
-export const storageTasks = [ephemeralVolume, attributesClass, taintedDevice]
+export const storageTasks = [ephemeralVolume, attachedVolume, attributesClass, taintedDevice]

@@ -1,0 +1,105 @@
+/** The attach-detach controller with real kubelets. The test acts as the attacher. */
+import { createHash } from 'node:crypto'
+import t from 'tap'
+import { createCluster } from '../../src/index.js'
+import { eventOf } from '../support/events.js'
+
+const driver = 'disk.cloud.troupe.dev'
+const cluster = await createCluster({ nodes: 2, runtime: 'sim' })
+t.teardown(() => cluster.stop())
+const { client } = cluster
+
+const attachment = (volume, node) => `volumeattachment/csi-${createHash('sha256').update(`${volume}${driver}${node}`).digest('hex')}`
+const attachedNodes = async (volume) =>
+  (await client.list('volumeattachments'))
+    .filter(({ spec }) => spec.source.persistentVolumeName === volume)
+    .map(({ spec }) => spec.nodeName)
+
+async function createVolume(name, mode = 'ReadWriteOnce', csi = {}) {
+  const common = { storageClassName: '', accessModes: [mode] }
+  const size = { storage: '1Gi' }
+  await cluster.apply([
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      metadata: { name },
+      spec: { ...common, capacity: size, csi: { driver, volumeHandle: name, ...csi } },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name },
+      spec: { ...common, volumeName: name, resources: { requests: size } },
+    },
+  ])
+  await cluster.waitFor(`pvc/${name}`, ({ status }) => status.phase === 'Bound')
+}
+const pod = (name, claimName, nodeName) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name },
+  spec: { nodeName, containers: [{ name: 'main', image: 'app' }], volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }] },
+})
+async function respond(volume, node, status = { attached: true }) {
+  await cluster.waitFor(attachment(volume, node), Boolean)
+  await client.patch(attachment(volume, node), { status }, { subresource: 'status' })
+}
+async function run(name, volume, node) {
+  await cluster.apply(pod(name, volume, node))
+  await respond(volume, node)
+  await cluster.waitFor(`pod/${name}`, 'Ready')
+}
+
+t.test('a ReadWriteOnce volume is attached to one node at a time, and pods wait for it', async (t) => {
+  await createVolume('once')
+  await cluster.apply(pod('first', 'once', 'node-1'))
+  await respond('once', 'node-1', { attached: false, attachError: { message: 'no free slot' } })
+  t.match(await eventOf(cluster, 'first', 'FailedAttachVolume'), 'no free slot')
+  t.equal((await client.get('pod/first')).status.phase, 'Pending')
+  await run('first', 'once', 'node-1')
+  const name = `kubernetes.io/csi/${driver}^once`
+  t.match((await client.get('node/node-1')).status, { volumesInUse: [name], volumesAttached: [{ name }] })
+
+  await cluster.kill('persistentvolume-attach-detach-controller')
+  await cluster.apply(pod('second', 'once', 'node-2'))
+  t.equal(
+    await eventOf(cluster, 'second', 'FailedAttachVolume'),
+    'Multi-Attach error for volume "once" Volume is already used by pod(s) first',
+  )
+  t.same(await attachedNodes('once'), ['node-1'])
+  await client.delete('pod/first')
+  await run('second', 'once', 'node-2')
+  const { volumesInUse, volumesAttached } = (await client.get('node/node-1')).status
+  t.same([volumesInUse, volumesAttached, await attachedNodes('once')], [undefined, undefined, ['node-2']])
+})
+
+t.test('ReadWriteMany attaches to every node, and attachRequired: false to none', async (t) => {
+  await cluster.apply({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'CSIDriver',
+    metadata: { name: 'nfs.example.com' },
+    spec: { attachRequired: false },
+  })
+  await createVolume('nfs', 'ReadWriteMany', { driver: 'nfs.example.com' })
+  await cluster.apply(pod('nfs', 'nfs', 'node-1'))
+  await createVolume('many', 'ReadWriteMany')
+  for (const node of ['node-1', 'node-2']) await run(`many-${node}`, 'many', node)
+  t.same([(await attachedNodes('many')).length, await attachedNodes('nfs')], [2, []])
+})
+
+const forces = {
+  timeout: () => cluster.clock.advance('2m'),
+  taint: () => client.patch('node/node-1', { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } }),
+}
+for (const [name, force] of Object.entries(forces))
+  t.test(`a volume in use on a dead node stays attached until the ${name} forces it off`, async (t) => {
+    await cluster.nodes.start('node-1')
+    await createVolume(name)
+    await run(name, name, 'node-1')
+    await cluster.nodes.stop('node-1')
+    await client.delete(`pod/${name}`, { gracePeriodSeconds: 0 })
+    await cluster.clock.advance('5m')
+    t.same(await attachedNodes(name), ['node-1'])
+    await force()
+    await cluster.waitFor(attachment(name, 'node-1'), 'deleted')
+  })
