@@ -145,6 +145,7 @@ export const packages: Readonly<Record<string, string>> = {
   protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec)[.]ts$',
   'tar-stream': '^src/images/drivers/tar[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
+  httpxy: '^src/addons/ingress/drivers/proxy[.]ts$',
   'http-proxy-agent': '^src/images/drivers/http[.]ts$',
   'https-proxy-agent': '^src/images/drivers/http[.]ts$',
   vitest: '^src/runners/vitest[.]ts$',
