@@ -107,6 +107,8 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       admission: resources.admission,
       extensions: resources.extensions,
       forwarding: ports.forwarding,
+      kubeletClient: config.kubeletClient,
+      kubeletPki: config.kubeletPki,
       synced,
       requestTimeoutMs: config.requestTimeoutMs,
       livezGraceMs: config.livezGraceMs,

@@ -1,5 +1,7 @@
 /** The settings of an API server: plain data, as they travel from the supervisor to its thread. */
-import type { PodRoute } from '../node/network/protocol.js'
+
+import type { PodRoute } from '../base/pod-route.js'
+import type { KubeletClientPki } from './kubelets/protocol.js'
 import type { ApiServerMutant } from './mutants.js'
 import type { ApiServerSettings } from './protocol.js'
 
@@ -17,6 +19,7 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly clientCa: string
   /** PEM of the private key that signs service-account tokens. */
   readonly serviceAccountKey: string
+  readonly kubeletPki?: KubeletClientPki
   /** Default 10.96.0.0/16. */
   readonly serviceCidr?: string
   /** Set where the host cannot reach pods directly. */

@@ -2,6 +2,7 @@
  * What the API server can be asked by the cast: the same requests that come over HTTPS, as messages. Both doors lead to
  * the same request function; an actor is authenticated as its Kubernetes user by its address.
  */
+
 import type { PodSecurityConfiguration } from '../api/pod-security/policy.js'
 import type { NamedCertificate } from '../http/listener.js'
 import type { Protocol } from '../kernel/protocol.js'
@@ -11,6 +12,7 @@ import type { FrontProxySettings, JwtAuthenticator, StaticToken, TokenWebhookSet
 import type { AuthorizerSettings } from './authz/protocol.js'
 import type { EncryptionSettings } from './encryption/protocol.js'
 import type { FlowControlSettings } from './flowcontrol/protocol.js'
+import type { KubeletClientSettings } from './kubelets/protocol.js'
 
 /** One request in HTTP's terms. Header names are lower case. */
 export interface ApiRequest {
@@ -68,6 +70,7 @@ export interface ApiServerSettings {
   readonly frontProxy?: FrontProxySettings
   /** By what extension servers know this one. `ca` vouches for it where frontProxy does not say who does. PEM. */
   readonly proxyClient?: ProxyClient & { readonly ca?: string }
+  readonly kubeletClient?: KubeletClientSettings
   /** iss of service-account tokens; default https://kubernetes.default.svc.cluster.local. */
   readonly issuer?: string
   /** Other issuers whose tokens the server's keys may have signed. */

@@ -1,10 +1,12 @@
 /** Prepares what the actors need before any of them starts: certificates, ports, socket paths and the kubeconfig. */
+
 import { CodedError } from '../base/errors.js'
 import { randomSeed } from '../kernel/thread/platform.js'
 import { servingPairIn } from './drivers/argument-files.js'
 import { type DataDir, writeWhole } from './drivers/data-dir.js'
 import { openEtcd } from './drivers/etcd.js'
 import { openExternalEtcd } from './drivers/external-etcd.js'
+import { createKubeletPki } from './drivers/kubelet-pki.js'
 import { placeNameServer } from './drivers/network.js'
 import { keptFrontProxy, keptPki } from './drivers/pki-folders.js'
 import { probePort, probePorts } from './drivers/port.js'
@@ -48,6 +50,7 @@ export async function prepare(settings: ClusterSettings, options: ClusterOptions
     directory: dataDir.path,
     pki,
     frontProxy,
+    kubeletPki: createKubeletPki(pki),
     port,
     morePorts,
     runtimeSocket: hasContainers(settings) ? runtimeSocketOf(dataDir.path, runId) : '',

@@ -13,6 +13,7 @@
  * No restart touches a sibling: who loses a peer sees a broken call or watch and goes on with the peer's successor.
  */
 
+import type { KubeletClientPki } from '../apiserver/kubelets/protocol.js'
 import type { Backoff, ChildSpec, SupervisorSpec, WorkerSpec } from '../kernel/supervision/child-spec.js'
 import { withActivator } from './activation.js'
 import type { NameServer } from './name-server.js'
@@ -84,6 +85,7 @@ export interface Surroundings {
   readonly pki: ClusterPki
   /** Absent where nobody speaks to extension servers. */
   readonly frontProxy?: FrontProxyPki
+  readonly kubeletPki?: KubeletClientPki
   /** The port the API server listens on; 0 where there are no sockets. */
   readonly port: number
   /** Those of the second API server and the ones after it. */
@@ -264,6 +266,7 @@ function apiServerConfig(settings: ClusterSettings, around: Surroundings, replic
     key: pki.serverKey,
     clientCa: pki.clientCa ?? pki.caCertificate,
     serviceAccountKey: pki.serviceAccountKey,
+    ...(around.kubeletPki ? { kubeletPki: around.kubeletPki } : {}),
     providesVolumes: !settings.components?.controllersOff.includes(provisioner),
     ...(frontProxy ? { proxyClient: { ca: frontProxy.caCertificate, certificate: frontProxy.certificate, key: frontProxy.key } } : {}),
     ...(nameServer ? { nameServer: { ip: nameServer.ip, port: nameServer.port } } : {}),

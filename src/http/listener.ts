@@ -119,6 +119,8 @@ export interface ListenOptions {
   /** PEM. */
   readonly certificate: string
   readonly key: string
+  /** Called for each new connection. Returns a valid pair if the certificate has changed. */
+  readonly renewedCertificate?: () => Pick<ListenOptions, 'certificate' | 'key'> | undefined
   /** PEM of the CAs whose client certificates count. */
   readonly clientCa: string
   readonly frontProxy?: { readonly ca: string }

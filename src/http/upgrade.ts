@@ -41,3 +41,16 @@ export function spdyReply(
 export function tunnel(socket: MessageSocket): ByteDuplex {
   return { write: (bytes) => socket.send(bytes), received: socket.received, end: () => socket.close(), destroy: () => socket.close(1011) }
 }
+
+/** Copies both directions until the server's has ended. */
+export async function splice(client: ByteDuplex, server: ByteDuplex): Promise<void> {
+  void (async () => {
+    try {
+      for await (const bytes of client.received) await server.write(bytes)
+      server.end()
+    } catch {
+      server.destroy()
+    }
+  })()
+  for await (const bytes of server.received) await client.write(bytes)
+}

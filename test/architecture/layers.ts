@@ -38,15 +38,17 @@ export const layers: Readonly<Record<string, Layer>> = {
   client: { may: ['base', 'telemetry', 'kernel', 'api'], faces: ['apiserver'] },
   // The HTTPS listener and the streaming protocols, shared by the API server and the kubelet.
   http: { may: ['base'], also: ['^src/api/meta/status[.]ts$', '^src/kernel/drivers/relayed-socket[.]ts$'] },
+  // The kubelet's routes. The kubelet serves them over HTTPS, and the API server for local nodes.
+  'kubelet-api': { may: ['base', 'kernel', 'api', 'http'] },
   // A server shows its flags: their table, which is data alone, is kept with those of the other components.
   apiserver: {
-    may: ['base', 'telemetry', 'kernel', 'api', 'http'],
-    faces: ['store', 'node'],
+    may: ['base', 'telemetry', 'kernel', 'api', 'http', 'kubelet-api'],
+    faces: ['store'],
     also: ['^src/cluster/arguments/(kube-apiserver|in-force)[.]ts$'],
   },
   controllers: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
   scheduler: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
-  node: { may: ['base', 'telemetry', 'kernel', 'api', 'client', 'images'] },
+  node: { may: ['base', 'telemetry', 'kernel', 'api', 'client', 'images', 'http', 'kubelet-api'] },
   // Add-ons are written like controllers. Their definitions are typed by the cluster's settings.
   addons: {
     may: ['base', 'telemetry', 'kernel', 'api', 'client'],

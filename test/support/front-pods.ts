@@ -1,6 +1,6 @@
 /** An API server at its door with pods on a node whose kubelet is played: it logs three lines and runs a few commands. */
 import { CodedError } from '../../src/base/errors.js'
-import type { ExecParams, LogsParams } from '../../src/node/kubelet/protocol.js'
+import type { ExecParams, LogsParams } from '../../src/kubelet-api/protocol.js'
 import { createFrontWorld, type FrontWorld } from './front-world.js'
 import { playKubelet } from './played-kubelet.js'
 

@@ -2,8 +2,10 @@
  * Hands requests on to extension servers, with who asks in headers that they believe because of this server's certificate
  * (kube-aggregator's pkg/apiserver/handler_proxy.go).
  */
+
 import type { Random } from '../../base/random.js'
-import type { ByteDuplex, Incoming, Reply } from '../../http/listener.js'
+import type { Incoming, Reply } from '../../http/listener.js'
+import { splice } from '../../http/upgrade.js'
 import { serviceAddress } from '../egress/service-address.js'
 import type { User } from '../pipeline/request.js'
 import type { Forwarding } from '../ports/forwarding.js'
@@ -104,17 +106,4 @@ function plain(status: number, text: string, end = '\n'): Reply {
     headers: { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' },
     body: `${text}${end}`,
   }
-}
-
-/** Both directions, until the server's has ended. */
-async function splice(client: ByteDuplex, server: ByteDuplex): Promise<void> {
-  void (async () => {
-    try {
-      for await (const bytes of client.received) await server.write(bytes)
-      server.end()
-    } catch {
-      server.destroy()
-    }
-  })()
-  for await (const bytes of server.received) await client.write(bytes)
 }

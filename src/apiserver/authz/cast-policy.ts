@@ -17,6 +17,11 @@ export const castRoles: readonly RoleSpec[] = [
 
 export const castBindings: readonly BindingSpec[] = [
   { name: 'troupe:controller-informers', role: 'ClusterRole troupe:controller-informers', subjects: [`Group ${controllersGroup}`] },
+  {
+    name: 'troupe:apiserver-kubelet-client',
+    role: 'ClusterRole system:kubelet-api-admin',
+    subjects: ['User kube-apiserver-kubelet-client'],
+  },
 ]
 
 /** What kubeadm gives CoreDNS, for clusters that have a DNS. */

@@ -1,10 +1,14 @@
 /** Forwarding on node:https. */
+import { once } from 'node:events'
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
+import { connect } from 'node:net'
+import { addAbortSignal } from 'node:stream'
+import { connect as connectTls } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { duplexOf } from '../../http/drivers/byte-duplex.js'
 import type { ForwardedAnswer, Forwarding } from '../ports/forwarding.js'
-import type { HeaderValues } from '../ports/outbound.js'
+import type { HeaderValues, NetworkAddress } from '../ports/outbound.js'
 import { type Agents, createAgents } from './agents.js'
 import { goReason } from './network-error.js'
 
@@ -12,7 +16,7 @@ import { goReason } from './network-error.js'
 const statusMin = 200
 
 export const createForwarding = (agents: Agents): Forwarding => ({
-  forward(endpoint, { method, target, headers, body, at, signal }) {
+  forward(endpoint, { method, target, headers, body, at, serverName, connectTimeoutMs, signal }) {
     return new Promise((resolve, reject) => {
       const request = httpsRequest({
         host: at.host,
@@ -23,7 +27,9 @@ export const createForwarding = (agents: Agents): Forwarding => ({
         // A connection that is taken over is nobody else's again.
         agent: agents.secure(endpoint),
         ...(signal ? { signal } : {}),
+        ...(serverName ? { servername: serverName } : {}),
       })
+      if (connectTimeoutMs) limitHandshake(request, at, connectTimeoutMs)
       const fail = (reason: string, cause: Error): void =>
         reject(new CodedError('OutboundFailed', `Cannot reach ${endpoint.url}: ${messageOf(cause)}`, { details: { reason }, cause }))
       request.on('error', (error) => fail(goReason(error), error))
@@ -36,7 +42,7 @@ export const createForwarding = (agents: Agents): Forwarding => ({
       })
       request.once('upgrade', (response, socket, head) => {
         if (head.length > 0) socket.unshift(head)
-        resolve({ ...answerOf(response), connection: duplexOf(socket) })
+        resolve({ ...answerOf(response), connection: duplexOf(signal ? addAbortSignal(signal, socket) : socket) })
       })
       if (!body) return void request.end()
       void (async () => {
@@ -49,9 +55,41 @@ export const createForwarding = (agents: Agents): Forwarding => ({
       })()
     })
   },
+  async connect(at, { tls, signal }) {
+    try {
+      const socket = addAbortSignal(
+        signal,
+        connect({ ...at, noDelay: true }).on('error', () => {}),
+      )
+      await once(socket, 'connect')
+      if (!tls) return duplexOf(socket)
+      const secure = addAbortSignal(
+        signal,
+        connectTls({ socket, rejectUnauthorized: false }).on('error', () => {}),
+      )
+      await once(secure, 'secureConnect')
+      return duplexOf(secure)
+    } catch (cause) {
+      throw new CodedError('OutboundFailed', `Cannot reach ${at.host}: ${messageOf(cause)}`, {
+        details: { reason: goReason(cause) },
+        cause,
+      })
+    }
+  },
 })
 
 export const httpForwarding = createForwarding(createAgents())
+
+function limitHandshake(request: ClientRequest, { host, port }: NetworkAddress, timeoutMs: number): void {
+  if (request.reusedSocket) return
+  const timer = setTimeout(() => {
+    const error = new Error(`dial tcp ${host}:${port}: i/o timeout`)
+    // A request that still waits for its socket would report the error only when the dial ends.
+    request.destroy(error).emit('error', error)
+  }, timeoutMs)
+  const cancel = (): void => clearTimeout(timer)
+  request.once('close', cancel).once('socket', (socket) => socket.once('secureConnect', cancel))
+}
 
 /** Until there is room again, or nobody who would make some. */
 function drained(request: ClientRequest): Promise<void> {

@@ -2,6 +2,7 @@
  * The front half of the API server put together: who, whether and in which form, around the half that stores objects.
  * actor.ts gives it the real other half; tests give it one in memory.
  */
+
 import { removedIn } from '../../api/kinds/deprecations.js'
 import type { Registry } from '../../api/registry.js'
 import { flagsInForce } from '../../cluster/arguments/in-force.js'
@@ -27,6 +28,8 @@ import type { FlowControl } from '../flowcontrol/control.js'
 import { createFairness, type FairnessOptions } from '../flowcontrol/fairness.js'
 import { createMaxInFlight } from '../flowcontrol/max-in-flight.js'
 import { type FlowControlSettings, flowControlDefault } from '../flowcontrol/protocol.js'
+import { messageKubelet } from '../kubelets/messages.js'
+import { createKubelets, type KubeletsOptions } from '../kubelets/select.js'
 import { createGauges, type ProcessUsage, type StoredKind } from '../metrics/gauges.js'
 import { createRequestMetrics } from '../metrics/requests.js'
 import type { Crypto } from '../ports/crypto.js'
@@ -61,7 +64,7 @@ export interface Identity {
   readonly issuer: string
 }
 
-export interface FrontOptions {
+export interface FrontOptions extends Pick<KubeletsOptions, 'kubeletClient' | 'kubeletPki'> {
   readonly context: Context
   readonly registry: Registry
   readonly crypto: Crypto
@@ -168,7 +171,8 @@ export function createFront(options: FrontOptions): Pipeline {
     paths,
     resources: options.handler,
     reviews: createReviews({ clock: context.clock, registry, ...identity, admission }),
-    streams: createStreams({ context, lookup, registry, compression: options.compression, admission }),
+    streams: createStreams({ kubelets: createKubelets(options), lookup, admission }),
+    localKubelet: (node) => messageKubelet(context, options.compression, node),
     kubeletPort: (incoming) => kubeletPortInfo(incoming, lookup),
     ready: () => readiness.wait(),
     extensions: options.extensions,

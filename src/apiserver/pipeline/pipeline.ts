@@ -27,6 +27,7 @@ import { authorizeOrForbid, ForbiddenRequest } from '../authz/forbidden.js'
 import { whenAnswered } from '../authz/unanswered.js'
 import type { ApiFaultStage } from '../faults/stage.js'
 import type { FlowControl } from '../flowcontrol/control.js'
+import type { Kubelet } from '../kubelets/kubelet.js'
 import type { RequestMetrics } from '../metrics/requests.js'
 import { type Encoded, type Encoding, encodeList, encodeObject, encodeStatus, includeObjectOf, streamList } from '../response/encoding.js'
 import { isLarge } from '../response/list-stream.js'
@@ -62,6 +63,7 @@ export interface PipelineOptions {
   readonly streams: (target: ResourceTarget) => StreamHandler | undefined
   /** Recognizes requests that came to a node's kubelet port. */
   readonly kubeletPort: (incoming: Incoming) => RequestInfo | undefined
+  readonly localKubelet: (node: string) => Kubelet
   /** Servers that this one answers for. */
   readonly extensions: { at(path: string): ExtensionServer | undefined }
   readonly forward: (server: ExtensionServer, call: ForwardedCall) => Promise<Reply>

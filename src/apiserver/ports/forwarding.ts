@@ -13,6 +13,11 @@ export interface ForwardedRequest {
   readonly body?: AsyncIterable<Uint8Array> | undefined
   /** Where the endpoint's host is at the moment. */
   readonly at: NetworkAddress
+  /** The name to verify, for an endpoint that stands for many servers. */
+  readonly serverName?: string | undefined
+  /** For the TCP and TLS handshakes. */
+  readonly connectTimeoutMs?: number | undefined
+  /** Also closes an upgraded connection. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -28,4 +33,6 @@ export interface ForwardedAnswer {
 export interface Forwarding {
   /** Resolves with the head of the answer. Rejects with a CodedError 'OutboundFailed' as Outbound does. */
   forward(endpoint: RemoteEndpoint, request: ForwardedRequest): Promise<ForwardedAnswer>
+  /** Opens a TCP connection, optionally with unverified TLS. The signal closes it. Rejects as forward() does. */
+  connect(at: NetworkAddress, options: { readonly tls: boolean; readonly signal: AbortSignal }): Promise<ByteDuplex>
 }

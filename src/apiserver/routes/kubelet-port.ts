@@ -2,29 +2,20 @@
  * Port 10250 of the oci runtime's nodes. The pod network relays it to the API server, which authorizes each request as upstream's
  * kubelet does (pkg/kubelet/server/auth.go) and asks the kubelet by message. Such a connection never reaches the API itself.
  */
+
 import { serviceUnavailable } from '../../api/meta/status.js'
 import type { Node } from '../../api/types/core-v1.js'
+import { kubeletPortNodeIp } from '../../base/pod-route.js'
 import type { Incoming, Reply } from '../../http/listener.js'
-import type { Context } from '../../kernel/context.js'
-import { kubeletPortNodeIp } from '../../node/network/protocol.js'
+import { permissionFor } from '../../kubelet-api/permissions.js'
 import type { Authorizer } from '../authz/authorizer.js'
 import { authorizeOrForbid } from '../authz/forbidden.js'
 import { whenAnswered } from '../authz/unanswered.js'
+import type { Kubelet } from '../kubelets/kubelet.js'
 import type { User } from '../pipeline/request.js'
 import { type RequestInfo, requestInfo } from '../pipeline/router.js'
-import { kubeletReply } from '../streaming/proxy.js'
+import { throwUnavailable } from '../streaming/proxy.js'
 import type { Lookup } from '../watch-cache/lookup.js'
-
-/** By a path's first segment, the subresources of the Node that each allow it. Any other path needs proxy. */
-const subresources = new Map<string, readonly [string, ...string[]]>([
-  ['pods', ['proxy', 'pods']],
-  ['runningpods', ['proxy', 'pods']],
-  ['healthz', ['proxy', 'healthz']],
-  ['configz', ['proxy', 'configz']],
-  ['stats', ['stats']],
-  ['metrics', ['metrics']],
-  ['logs', ['log']],
-])
 
 /** Describes a request to a kubelet's port as one for its Node. Undefined for a request to the API. */
 export function kubeletPortInfo({ remote, method }: Incoming, lookup: Lookup): RequestInfo | undefined {
@@ -37,13 +28,13 @@ export function kubeletPortInfo({ remote, method }: Incoming, lookup: Lookup): R
 }
 
 export async function serveKubeletPort(
-  { context, authorizer }: { readonly context: Context; readonly authorizer: Authorizer },
-  { incoming, info, path, user }: { readonly incoming: Incoming; readonly info: RequestInfo; readonly path: string; readonly user: User },
+  { localKubelet, authorizer }: { readonly localKubelet: (node: string) => Kubelet; readonly authorizer: Authorizer },
+  { incoming, info, user }: { readonly incoming: Incoming; readonly info: RequestInfo; readonly user: User },
 ): Promise<Reply> {
-  const [broad, ...narrow] = subresources.get(path.split('/')[1] ?? '') ?? ['proxy']
+  const [broad = '', ...narrow] = permissionFor(incoming).subresources.toReversed()
   const attributes = (subresource: string) => ({ user, verb: info.verb, resource: { ...info, subresource } })
   await whenAnswered(() => {
     if (!narrow.some((each) => authorizer.authorize(attributes(each)).allowed)) authorizeOrForbid(authorizer, attributes(broad))
   })
-  return kubeletReply(incoming, info.name, path, context)
+  return localKubelet(info.name).proxy(incoming.url, incoming).catch(throwUnavailable)
 }

@@ -3,7 +3,7 @@
  * (pkg/registry/core/pod/strategy.go LogLocation, streamLocation).
  */
 import type { KubeObject } from '../../api/meta/object.js'
-import { ApiError, badRequest, notFound } from '../../api/meta/status.js'
+import { badRequest, notFound } from '../../api/meta/status.js'
 import type { Container, PodSpec } from '../../api/types/core-v1.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
@@ -60,20 +60,6 @@ export function placed(pod: KubeObject): PodPlace {
 
 export function containersOf(pod: KubeObject): readonly Container[] {
   return specOf(pod).containers ?? []
-}
-
-/** What a kubelet's refusal is to a client. */
-export function kubeletError(code: string | undefined, message: string): ApiError {
-  switch (code) {
-    case 'NotFound':
-      return new ApiError(404, 'NotFound', message)
-    case 'BadRequest':
-      return badRequest(message)
-    default:
-      return new ApiError(500, 'InternalError', `Internal error occurred: error dialing backend: ${message}`, {
-        causes: [{ message: `error dialing backend: ${message}` }],
-      })
-  }
 }
 
 function specOf(pod: KubeObject): PodSpec {

@@ -2,37 +2,33 @@
  * pods/proxy and services/proxy: an HTTP request handed on to a pod through its kubelet, and the answer handed back, with
  * redirects and links made to lead through the proxy again (apimachinery/pkg/util/proxy).
  *
- * What a service leads to is one of its ready endpoints that is a pod. A node's kubelet answers by message.
+ * What a service leads to is one of its ready endpoints that is a pod. nodes/proxy leads to the kubelet's API, or to another port of the node.
  */
 
 import { ApiError, badRequest, notFound, serviceUnavailable } from '../../api/meta/status.js'
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import { getOwn, put } from '../../base/records.js'
 import type { ByteDuplex, Incoming, Reply } from '../../http/listener.js'
-import type { Context } from '../../kernel/context.js'
-import { type KubeletProtocol, kubeletName } from '../../node/kubelet/protocol.js'
+import { splice } from '../../http/upgrade.js'
+import type { DialTarget, Kubelet, Kubelets } from '../kubelets/kubelet.js'
 import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
+import { reasonOf } from '../ports/outbound.js'
 import type { Lookup } from '../watch-cache/lookup.js'
 import { chunkOf, type Http1Answer, headerOf, lastChunk, readAnswer, requestHead } from './http1.js'
 import { containersOf, nodeOf, podOf } from './pod.js'
 import { relink } from './relink.js'
 
 interface Options {
-  readonly context: Context
+  readonly kubelets: Kubelets
   readonly lookup: Lookup
 }
 
-/** Where a proxied request goes: to a pod, or to the kubelet itself. */
-type Destination = PodDestination | { readonly node: string; readonly pod?: undefined }
-
-interface PodDestination {
-  readonly namespace: string
-  readonly pod: string
-  readonly node: string
-  readonly port: number
-  readonly tls: boolean
+interface Destination extends DialTarget {
+  readonly kubelet: Kubelet
+  /** For the Host header. */
+  readonly name: string
 }
 
 /** Headers of one connection only, and what was meant for the API server. */
@@ -51,8 +47,6 @@ const ownHeaders: ReadonlySet<string> = new Set([
   'content-length',
 ])
 const defaultPorts = { http: 80, https: 443 }
-/** As Nodes tell it in their status. */
-const kubeletPort = '10250'
 const htmlBytesMax = 16 * 1024 * 1024
 
 /** Throws ApiError 400, 404 and 503. */
@@ -61,57 +55,48 @@ export async function proxyReply(call: ApiCall, incoming: Incoming, options: Opt
   const base = call.path.slice(0, call.path.length - target.rest.length).replace(/\/$/, '')
   const mark = incoming.url.indexOf('?')
   const query = mark < 0 ? '' : incoming.url.slice(mark)
-  const to = await destinationOf(target, options.lookup)
+  const to = await destinationOf(target, options)
   if (target.rest === '' && !call.path.endsWith('/') && (call.method === 'GET' || call.method === 'HEAD'))
     return { type: 'whole', status: 301, headers: { location: `${call.path}/${query}` }, body: '' }
-  if (to.pod === undefined)
-    return kubeletReply(call, to.node, `/${target.rest}`.replace(/\/?$/, call.path.endsWith('/') ? '/' : ''), options.context)
-  const stream = options.context
-    .actor<KubeletProtocol>(kubeletName(to.node))
-    .stream('dial', { namespace: to.namespace, pod: to.pod, port: to.port, tls: to.tls }, { signal: incoming.signal })
-  const received = bytesOf(stream)
+  const path = `/${target.rest}${query}`
+  return (!to.pod && to.port === to.kubelet.port ? to.kubelet.proxy(path, incoming) : relay(incoming, to, path, base)).catch(
+    throwUnavailable,
+  )
+}
+
+export function throwUnavailable(error: unknown): never {
+  throw error instanceof ApiError ? error : serviceUnavailable(`error trying to reach service: ${reasonOf(error)}`)
+}
+
+async function relay(incoming: Incoming, to: Destination, target: string, base: string): Promise<Reply> {
+  const connection = await to.kubelet.dial(to, incoming.signal)
   try {
-    await stream.send({
-      bytes: requestHead({ method: call.method, target: `/${target.rest}${query}`, headers: requestHeaders(incoming, to) }),
-    })
-    const sending = incoming.upgrade ? Promise.resolve() : sendBody(incoming, (bytes) => stream.send({ bytes }))
-    // A pod may answer before it has read all: what becomes of the rest does not matter then.
-    sending.catch(() => {})
-    const answer = await readAnswer(received, call.method)
-    if (answer.status !== 101) return await plainReply(answer, base)
+    await connection.write(requestHead({ method: incoming.method, target, headers: requestHeaders(incoming, to) }))
+    // A server may respond without reading the whole body.
+    if (!incoming.upgrade) sendBody(incoming, connection.write).catch(() => {})
+    const answer = await readAnswer(connection.received, incoming.method)
+    if (answer.status !== 101) return await plainReply({ ...answer, body: closingAfter(answer.body, connection) }, base)
     return {
       type: 'raw',
       headers: Object.fromEntries(answer.headers),
-      run: (duplex) => splice(duplex, answer.body, { send: (bytes) => stream.send({ bytes }), end: () => stream.end() }),
+      run: (client) => splice(client, { ...connection, received: answer.body }),
     }
   } catch (error) {
-    stream.close()
-    if (error instanceof ApiError) throw error
-    throw serviceUnavailable(`error trying to reach service: ${messageOf(error)}`)
+    connection.destroy()
+    throw error
   }
 }
 
-/** What the node's kubelet answers: it serves nothing but what can be read. */
-export async function kubeletReply(
-  { method, signal }: Pick<Incoming, 'method' | 'signal'>,
-  node: string,
-  path: string,
-  context: Context,
-): Promise<Reply> {
-  if (method !== 'GET' && method !== 'HEAD') return { type: 'whole', status: 405, headers: {}, body: '' }
-  const kubelet = context.actor<KubeletProtocol>(kubeletName(node))
-  const { status, contentType, body } = await kubelet.call('http', { path }, { signal }).catch((error: unknown) => {
-    throw serviceUnavailable(`error trying to reach service: ${messageOf(error)}`)
-  })
-  return { type: 'whole', status, headers: { 'content-type': contentType }, body }
+async function* closingAfter(body: AsyncIterable<Uint8Array>, connection: ByteDuplex): AsyncGenerator<Uint8Array> {
+  try {
+    yield* body
+  } finally {
+    connection.destroy()
+  }
 }
 
-async function* bytesOf(stream: AsyncIterable<{ readonly bytes: Uint8Array }>): AsyncGenerator<Uint8Array> {
-  for await (const { bytes } of stream) yield bytes
-}
-
-function requestHeaders(incoming: Incoming, { pod, port }: PodDestination): [string, string][] {
-  const headers: [string, string][] = [['Host', `${pod}:${port}`]]
+function requestHeaders(incoming: Incoming, to: Destination): [string, string][] {
+  const headers: [string, string][] = [['Host', `${to.name}:${to.port}`]]
   for (const [name, value] of Object.entries(incoming.headers)) {
     if (ownHeaders.has(name) || name.startsWith(':') || name.startsWith('impersonate-')) continue
     headers.push([name, value])
@@ -161,35 +146,24 @@ async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   return text + decoder.decode()
 }
 
-/** Both directions, until the pod's has ended. */
-async function splice(
-  duplex: ByteDuplex,
-  fromPod: AsyncIterable<Uint8Array>,
-  toPod: { send(bytes: Uint8Array): Promise<void>; end(): void },
-): Promise<void> {
-  void (async () => {
-    try {
-      for await (const bytes of duplex.received) await toPod.send(bytes)
-    } catch {
-      // The pod is gone: the other direction ends too.
-    }
-    toPod.end()
-  })()
-  for await (const bytes of fromPod) await duplex.write(bytes)
-}
-
-async function destinationOf({ kind, namespace, name }: ResourceTarget, lookup: Lookup): Promise<Destination> {
+async function destinationOf({ kind, namespace, name }: ResourceTarget, { lookup, kubelets }: Options): Promise<Destination> {
   const [scheme, host, port] = splitName(name, kind.kind)
   const tls = scheme === 'https'
   if (kind.kind === 'Node') {
     const nodes = { group: '', resource: 'nodes' }
     if (!lookup.get(nodes, '', host)) await lookup.refresh()
     if (!lookup.get(nodes, '', host)) throw notFound(nodes, host)
-    if (port !== '' && port !== kubeletPort)
-      throw serviceUnavailable(`error trying to reach service: nothing is listening on port ${port} of node ${JSON.stringify(host)}`)
-    return { node: host }
+    const kubelet = kubelets(host)
+    return { kubelet, name: host, port: port === '' ? kubelet.port : portNumber(port), tls }
   }
-  return { ...(await (kind.kind === 'Service' ? serviceDestination : podDestination)(namespace, host, port, lookup, tls)), tls }
+  const { node, ...place } = await (kind.kind === 'Service' ? serviceDestination : podDestination)(namespace, host, port, lookup, tls)
+  return { ...place, kubelet: kubelets(node), name: place.pod.pod, tls }
+}
+
+function portNumber(text: string): number {
+  const number = Number(text)
+  if (!Number.isInteger(number) || number < 1 || number > 65_535) throw badRequest(`invalid port ${JSON.stringify(text)}`)
+  return number
 }
 
 /** `name`, `name:port` or `scheme:name:port` (apimachinery util/net SplitSchemeNamePort). */
@@ -206,7 +180,7 @@ function splitName(id: string, kind: string): [string, string, string] {
   return [scheme, name, port]
 }
 
-type Place = Omit<PodDestination, 'tls'>
+type Place = Required<Omit<DialTarget, 'tls'>> & { readonly node: string }
 
 async function podDestination(namespace: string, name: string, port: string, lookup: Lookup, tls: boolean): Promise<Place> {
   const pod = await podOf({ namespace, name }, lookup)
@@ -214,9 +188,8 @@ async function podDestination(namespace: string, name: string, port: string, loo
   const { podIP } = (pod.status ?? {}) as { podIP?: string }
   if (node === undefined || !podIP) throw badRequest('address not allowed')
   const declared = containersOf(pod).find(({ ports }) => ports && ports.length > 0)?.ports?.[0]?.containerPort
-  const number = port === '' ? (declared ?? defaultPorts[tls ? 'https' : 'http']) : Number(port)
-  if (!Number.isInteger(number) || number < 1 || number > 65_535) throw badRequest(`invalid port ${JSON.stringify(port)}`)
-  return { namespace, pod: name, node, port: number }
+  const number = port === '' ? (declared ?? defaultPorts[tls ? 'https' : 'http']) : portNumber(port)
+  return { pod: { namespace, pod: name, ip: podIP }, node, port: number }
 }
 
 async function serviceDestination(namespace: string, name: string, port: string, lookup: Lookup): Promise<Place> {
@@ -235,7 +208,10 @@ async function serviceDestination(namespace: string, name: string, port: string,
       if (conditions?.ready === false || targetRef?.kind !== 'Pod') continue
       const pod = lookup.get({ group: '', resource: 'pods' }, targetRef.namespace ?? namespace, targetRef.name ?? '')
       const node = pod && nodeOf(pod)
-      if (node !== undefined) return { namespace: targetRef.namespace ?? namespace, pod: targetRef.name ?? '', node, port: number }
+      // The pod's own address: anyone who can write the slice chooses the endpoint's.
+      const { podIP: ip = '' } = (pod?.status ?? {}) as { podIP?: string }
+      if (node !== undefined)
+        return { pod: { namespace: targetRef.namespace ?? namespace, pod: targetRef.name ?? '', ip }, node, port: number }
     }
   }
   throw serviceUnavailable(`no endpoints available for service ${JSON.stringify(port === '' ? name : `${name}:${port}`)}`)

@@ -1,21 +1,16 @@
 /** The subresources that stream, by name. */
-import type { Registry } from '../../api/registry.js'
-import type { CreateHeaderCompression } from '../../http/listener.js'
-import type { Context } from '../../kernel/context.js'
+
 import type { UnstoredAdmission } from '../admission/unstored.js'
+import type { Kubelets } from '../kubelets/kubelet.js'
 import type { StreamHandler } from '../pipeline/pipeline.js'
 import type { ResourceTarget } from '../pipeline/request.js'
 import type { Lookup } from '../watch-cache/lookup.js'
-import { execAnswer } from './exec.js'
-import { logAnswer } from './log.js'
-import { portForwardReply } from './port-forward.js'
+import { podExec, podLog, podPortForward } from './pod-streams.js'
 import { proxyReply } from './proxy.js'
 
 export interface StreamsOptions {
-  readonly context: Context
+  readonly kubelets: Kubelets
   readonly lookup: Lookup
-  readonly registry: Registry
-  readonly compression: CreateHeaderCompression
   readonly admission: Pick<UnstoredAdmission, 'connect'>
 }
 
@@ -27,16 +22,16 @@ export function createStreams(options: StreamsOptions): (target: ResourceTarget)
       await options.admission.connect(call, call.target as ResourceTarget)
       return handler(call, incoming)
     }
-  const exec: StreamHandler = admitted((call, incoming) => execAnswer(call, incoming, options))
+  const exec: StreamHandler = admitted((call, incoming) => podExec(call, incoming, options))
   const proxy: StreamHandler = admitted((call, incoming) => proxyReply(call, incoming, options))
   const handlers: Readonly<Record<string, StreamHandler>> = {
-    'pods/log': (call, incoming) => logAnswer(call, incoming, options),
+    'pods/log': (call, incoming) => podLog(call, incoming, options),
     'pods/exec': exec,
     'pods/attach': exec,
     'pods/proxy': proxy,
     'services/proxy': proxy,
     'nodes/proxy': proxy,
-    'pods/portforward': admitted((call, incoming) => portForwardReply(call, incoming, options)),
+    'pods/portforward': admitted((call, incoming) => podPortForward(call, incoming, options)),
   }
   return ({ kind, subresource }) => (subresource && kind.group === '' ? handlers[`${kind.plural}/${subresource.name}`] : undefined)
 }

@@ -1,4 +1,5 @@
 /** What kube-apiserver's flags change: of the actor's configuration, and of the addresses that the whole cluster goes by. */
+
 import { regexOf } from '../../api/regex.js'
 import type { ApiServerSettings } from '../../apiserver/protocol.js'
 import type { ComponentSettings } from '../options.js'
@@ -11,6 +12,7 @@ import { checkPem } from './credential-files.js'
 import type { ReadFile } from './document.js'
 import { readEncryptionConfiguration } from './encryption-configuration.js'
 import type { KubeApiServerValues } from './kube-apiserver.js'
+import { kubeletClientSettings } from './kubelet-client-settings.js'
 import { refuse } from './parse.js'
 import { servedApis } from './runtime-config.js'
 import { tlsSettings } from './tls-settings.js'
@@ -45,6 +47,7 @@ export function apiServerSettings(values: KubeApiServerValues, read: ReadFile, s
       ...servingSettings(values),
       ...tlsSettings(values, read),
       ...pluginSettings(values, read),
+      ...kubeletClientSettings(values, read),
     },
     ...(address === undefined ? {} : { host: address }),
     ...(values['secure-port'] === undefined ? {} : { port: values['secure-port'] }),

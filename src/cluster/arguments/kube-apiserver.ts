@@ -147,6 +147,20 @@ const serving = {
   'feature-gates': act('map', '', 'See Feature gates below.'),
   'goaway-chance': act('number', '0', 'Probability that an HTTP/2 request is followed by GOAWAY.', { max: 0.02 }),
   'http2-max-streams-per-connection': act('integer', '100', 'Maximum concurrent streams per HTTP/2 connection.', { min: 1 }),
+  'kubelet-certificate-authority': act(
+    'file',
+    '',
+    'CA bundle (PEM) used to verify kubelets. Without it, only nodes added by `troupe join` are verified.',
+  ),
+  'kubelet-client-certificate': act('file', "the cluster's own", 'Client certificate (PEM) presented to kubelets.'),
+  'kubelet-client-key': act('file', '', 'Private key (PEM) of kubelet-client-certificate.'),
+  'kubelet-port': act('integer', '10250', 'Kubelet port for Nodes that report none.', { min: 1, max: 65_535 }),
+  'kubelet-preferred-address-types': act(
+    'list',
+    'InternalIP,ExternalIP,Hostname,InternalDNS,ExternalDNS',
+    'Node address types used to reach kubelets, in order.',
+  ),
+  'kubelet-timeout': act('duration', '5s', 'Timeout for connecting to a kubelet; 0 disables it.'),
   'livez-grace-period': act('duration', '0s', 'Time after start during which /livez ignores unfinished start-up hooks.'),
   'runtime-config': act(
     'map',
@@ -199,10 +213,8 @@ export const kubeApiServer = component(
       'etcd-servers etcd-servers-overrides etcd-cafile etcd-certfile etcd-keyfile etcd-count-metric-poll-period etcd-db-metric-poll-interval etcd-healthcheck-timeout etcd-readycheck-timeout storage-initialization-timeout lease-reuse-duration-seconds',
     ],
     ['the watch cache has no per-resource sizes', 'default-watch-cache-size watch-cache-sizes'],
-    [
-      'the API server reaches kubelets through actor messages',
-      'kubelet-certificate-authority kubelet-client-certificate kubelet-client-key kubelet-port kubelet-preferred-address-types kubelet-read-only-port kubelet-timeout egress-selector-config-file',
-    ],
+    ['the API server uses only the HTTPS port of kubelets', 'kubelet-read-only-port'],
+    ['the API server always connects directly', 'egress-selector-config-file'],
     [
       'each API server registers itself as an endpoint of the kubernetes Service and never contacts its peers',
       'apiserver-count endpoint-reconciler-type peer-advertise-ip peer-advertise-port peer-ca-file',

@@ -19,14 +19,14 @@ export const kubelet = component(
   {
     'fail-swap-on': { value: 'false', because: 'swap is not checked' },
     'register-node': { value: 'true', because: 'use --disable kubelet to run without nodes' },
-    'enable-server': { value: 'false', because: 'the API server reaches kubelets through actor messages' },
-    'read-only-port': { value: '0', because: 'kubelets do not listen on a port' },
+    'enable-server': { value: 'false', because: 'the API server reaches local kubelets through actor messages' },
+    'read-only-port': { value: '0', because: 'there is no unauthenticated port' },
   },
   [
     ...ofEveryProcess,
     ...ofEveryClient,
     [
-      'kubelets do not listen on a port: the API server reaches them through actor messages',
+      'local kubelets do not listen on a port: the API server reaches them through actor messages',
       'address port anonymous-auth authentication-token-webhook authentication-token-webhook-cache-ttl authorization-mode authorization-webhook-cache-authorized-ttl authorization-webhook-cache-unauthorized-ttl client-ca-file enable-debugging-handlers event-burst event-qps healthz-bind-address healthz-port streaming-connection-idle-timeout tls-cert-file tls-cipher-suites tls-min-version tls-private-key-file cert-dir bootstrap-kubeconfig rotate-certificates rotate-server-certificates',
     ],
     [

@@ -55,6 +55,10 @@ export const httpListener: Listener = {
       ALPNProtocols: ['h2', 'http/1.1'],
     })
     server.maxHeadersCount = httpLimits.headerFieldsMax
+    server.prependListener('connection', () => {
+      const renewed = options.renewedCertificate?.()
+      if (renewed) server.setSecureContext(tlsOptions({ ...options, ...renewed }))
+    })
     server.on('timeout', closeIfStillIdle)
     // Not node:http2's allowHTTP1, which takes no HTTP/1.1 limits on Node 20.
     const http2 = createHttp2Server(options, certificates.vouchers, answer)

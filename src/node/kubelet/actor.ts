@@ -15,7 +15,7 @@ import { createInformer } from '../../client/informer.js'
 import { pods, services } from '../../client/resources.js'
 import type { Transport } from '../../client/transport.js'
 import { createActorTransport } from '../../client/transport-actor.js'
-import type { Behaviour, Instance } from '../../kernel/behaviour.js'
+import type { Behaviour } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
 import type { Forwarder } from '../network/forwarder.js'
 import { addressAt, createAddressPool, parseCidr } from '../network/ipam.js'
@@ -38,6 +38,7 @@ import { PodManager } from './pod-manager.js'
 import { isStaticPod } from './pod-state.js'
 import type { Prober } from './probes.js'
 import type { KubeletProtocol } from './protocol.js'
+import { type KubeletInstance, type Listen, withServer } from './server.js'
 import { createStaticPods, type ReadManifests, type StaticPods } from './static-pods.js'
 import { kubeletStreams } from './streams.js'
 import { createTokenSource } from './tokens.js'
@@ -54,6 +55,8 @@ export interface KubeletPorts {
   readonly createPodKey?: CreatePodKey
   /** Absent: there are no static pods. */
   readonly readManifests?: ReadManifests
+  /** Needed when the configuration has `server`. */
+  readonly listen?: Listen
   /** How it reaches the API; default: messages to the actor 'apiserver'. */
   transport?(config: KubeletConfig, context: Context): Transport
 }
@@ -76,7 +79,9 @@ export const kubeletActor: Behaviour<KubeletProtocol, KubeletConfig, KubeletPort
       prober: ports.prober(config, context),
       createPodKey: ports.createPodKey ?? noKeys,
     }
-    return begin(context, config, transport, given, ports.forwarder(config, context), ports.readManifests)
+    return withServer({ context, config, transport, listen: ports.listen }, (bound) =>
+      begin(context, bound, transport, given, ports.forwarder(config, context), ports.readManifests),
+    )
   },
 }
 
@@ -87,7 +92,7 @@ function begin(
   { createPodKey, ...given }: Pick<KubeletParts, 'runtime' | 'volumes' | 'prober'> & Required<Pick<KubeletPorts, 'createPodKey'>>,
   forwarder: Forwarder,
   readManifests: ReadManifests | undefined,
-): Instance<KubeletProtocol> {
+): KubeletInstance {
   const { clock } = context
   const client = createClient({ transport, clock, userAgent: 'kubelet' })
   const range = parseCidr(config.podCidr)
@@ -206,7 +211,7 @@ function begin(
   })
   return {
     calls: {
-      http: ({ path }) => http(path),
+      http: ({ path }: { path: string }) => http(path),
       powerOff,
       killContainers: ({ ids }) => killContainers(given.runtime, ({ id }) => ids.includes(id)),
     },

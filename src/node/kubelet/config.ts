@@ -23,6 +23,8 @@ export interface KubeletConfig {
   /** Where the same answers on a port that anybody may have, as `ip:port`: for programs that cannot be told by resolv.conf. */
   readonly nameServer?: string
   readonly clusterDomain?: string
+  /** Serves the kubelet API over HTTPS. Absent: it is reached only by messages. */
+  readonly server?: KubeletServerConfig
   /** Pods this node takes; default 110. */
   readonly maxPods?: number
   /** Overrides what the runtime says the machine has. */
@@ -41,6 +43,17 @@ export interface KubeletConfig {
   readonly gatesOn?: readonly string[]
   /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */
   readonly mutants?: readonly KubeletMutant[]
+}
+
+export interface KubeletServerConfig {
+  readonly address: string
+  /** 0: any free port. */
+  readonly port: number
+  /** CA bundle (PEM) used to verify client certificates. */
+  readonly clientCa: string
+  /** PEM files, or the same file twice. New connections use their current content. */
+  readonly certificateFile: string
+  readonly keyFile: string
 }
 
 /** Addresses at the start of a node's range that no pod gets. */

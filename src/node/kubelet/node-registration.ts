@@ -16,7 +16,7 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../client/status-err
 import type { Context } from '../../kernel/context.js'
 import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
-import { newNode, nodeAnnotations, nodeReference, nodeStatus, statusPatch } from './node-status.js'
+import { newNode, nodeReference, nodeStatus, statusPatch } from './node-status.js'
 
 const leaseNamespace = 'kube-node-lease'
 const leaseSeconds = 40
@@ -149,7 +149,7 @@ async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: R
   const missing = (kind: 'labels' | 'annotations', of: Readonly<Record<string, string>>) =>
     Object.entries(of).filter(([key, value]) => found.metadata[kind]?.[key] !== value)
   const labels = missing('labels', wanted.metadata.labels ?? {})
-  const annotations = missing('annotations', nodeAnnotations(info, nodeIp))
+  const annotations = missing('annotations', wanted.metadata.annotations ?? {})
   if (!labels.length && !annotations.length) return found
   return client.patch(nodes, config.node, 'strategic', {
     metadata: { labels: Object.fromEntries(labels), annotations: Object.fromEntries(annotations) },

@@ -4,6 +4,7 @@ import { Quantity } from '../../api/meta/quantity.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Node, NodeCondition, NodeStatus } from '../../api/types/core-v1.js'
 import { getOwn } from '../../base/records.js'
+import { transportAnnotation } from '../../kubelet-api/protocol.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
 import { hasFeature } from './pod-fields.js'
@@ -48,7 +49,7 @@ export function newNode(config: KubeletConfig, info: RuntimeInfo | undefined, no
         'kubernetes.io/os': os,
         ...config.labels,
       },
-      annotations: nodeAnnotations(info, nodeIp),
+      annotations: { ...nodeAnnotations(info, nodeIp), [transportAnnotation]: config.server ? 'https' : 'messages' },
     },
     spec: {
       podCIDR: config.podCidr,
@@ -60,7 +61,7 @@ export function newNode(config: KubeletConfig, info: RuntimeInfo | undefined, no
 }
 
 /** What a reader should know of how this node runs pods. */
-export function nodeAnnotations(info: RuntimeInfo | undefined, nodeIp: string): Record<string, string> {
+function nodeAnnotations(info: RuntimeInfo | undefined, nodeIp: string): Record<string, string> {
   return {
     'alpha.kubernetes.io/provided-node-ip': nodeIp,
     'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
@@ -113,7 +114,7 @@ export function nodeStatus(
         ? condition('Ready', true, 'KubeletReady', 'kubelet is posting ready status')
         : condition('Ready', false, 'KubeletNotReady', problem),
     ],
-    daemonEndpoints: { kubeletEndpoint: { Port: 10250 } },
+    daemonEndpoints: { kubeletEndpoint: { Port: config.server?.port ?? 10250 } },
     nodeInfo: {
       architecture: info?.architecture ?? 'amd64',
       bootID: info?.bootId ?? '',

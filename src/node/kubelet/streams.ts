@@ -4,13 +4,14 @@ import { parseTime } from '../../api/meta/time.js'
 import { CodedError } from '../../base/errors.js'
 import type { Instance } from '../../kernel/behaviour.js'
 import type { Stream } from '../../kernel/stream.js'
+import type { ExecDown, ExecParams, ExecUp, LogsParams, PodName } from '../../kubelet-api/protocol.js'
 import type { Session } from '../runtime/runtime.js'
 import { createLogFormatter } from './logs.js'
 import type { KubeletParts } from './parts.js'
 import { logPath } from './pod-actions.js'
 import type { ContainerRecord } from './pod-state.js'
 import { badRequest, type PodWorker } from './pod-worker.js'
-import type { ExecDown, ExecParams, ExecUp, KubeletProtocol, LogsParams } from './protocol.js'
+import type { KubeletProtocol } from './protocol.js'
 
 export interface StreamParts extends KubeletParts {
   find(namespace: string, name: string): PodWorker | undefined
@@ -31,9 +32,9 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
       // The end of the container is not this session's failure: clients read the exit code from the pod.
       await serveSession(await parts.runtime.attach(record.id ?? '', { stdin, tty }), params, stream, 0)
     },
-    dial: async ({ namespace, pod, port, tls = false, localhost = false }, stream) => {
-      const { state } = podOf(parts, namespace, pod)
-      if (state.sandbox !== 'ready' || !state.sandboxId) throw badRequest(`pod "${pod}" is not running`)
+    dial: async ({ port, tls = false, localhost = false, ...name }, stream) => {
+      const { state } = podOf(parts, name)
+      if (state.sandbox !== 'ready' || !state.sandboxId) throw badRequest(`pod "${name.pod}" is not running`)
       const connection = await parts.runtime.dial(state.sandboxId, port, { tls, localhost })
       const up = (async () => {
         for await (const { bytes } of stream) await connection.write(bytes)
@@ -50,9 +51,9 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
   }
 }
 
-function podOf(parts: StreamParts, namespace: string, name: string): PodWorker {
+function podOf(parts: StreamParts, { namespace, pod: name, uid }: PodName): PodWorker {
   const worker = parts.find(namespace, name)
-  if (!worker) throw new CodedError('NotFound', `pod "${name}" not found`)
+  if (!worker || (uid && uid !== worker.state.pod.metadata.uid)) throw new CodedError('NotFound', `pod "${name}" not found`)
   return worker
 }
 
@@ -62,8 +63,8 @@ function recordOf(worker: PodWorker, container: string): ContainerRecord {
   return record
 }
 
-function running(parts: StreamParts, { namespace, pod, container }: ExecParams): { record: ContainerRecord } {
-  const record = recordOf(podOf(parts, namespace, pod), container)
+function running(parts: StreamParts, { container, ...name }: ExecParams): { record: ContainerRecord } {
+  const record = recordOf(podOf(parts, name), container)
   if (record.phase !== 'running' && record.phase !== 'stopping') throw new CodedError('NotFound', `container not found ("${container}")`)
   return { record }
 }
@@ -93,7 +94,7 @@ async function serveSession(
 }
 
 async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<never, { readonly bytes: Uint8Array }>): Promise<void> {
-  const worker = podOf(parts, params.namespace, params.pod)
+  const worker = podOf(parts, params)
   const record = recordOf(worker, params.container)
   const attempt = logAttempt(record, params, worker.state.initialized)
   const current = attempt === record.restartCount

@@ -26,6 +26,7 @@ export const kubeletPorts: KubeletPorts = {
   },
   createPodKey,
   readManifests,
+  listen: async (...parameters) => (await import('./listen.js')).listen(...parameters),
   forwarder({ runtime, socket = '', portMap }, { clock }) {
     if (runtime === 'process') return createUserspaceForwarder({ now: () => clock.monotonic(), portMap })
     return { ...createSimulatedForwarder(), ...(runtime === 'sim' ? {} : { podNetwork: connectNetwork(networkSocketOf(socket)) }) }

@@ -1,8 +1,10 @@
 /** The ports that the kubelet and kube-proxy have on every node. */
+
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { connect, type Socket } from 'node:net'
-import { type Address, kubeletPortSource } from '../protocol.js'
+import { kubeletPortSource } from '../../../base/pod-route.js'
+import type { Address } from '../protocol.js'
 import { namespaceSockets } from './namespace-sockets.js'
 import { type Relay, splice } from './relay.js'
 

@@ -1,9 +1,11 @@
 /** How components on the host open TCP connections, given that pod addresses may not exist in the host's network. */
+
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import type { PodRoute } from '../../../base/pod-route.js'
 import { contains, parseCidr } from '../ipam.js'
-import type { Address, PodRoute } from '../protocol.js'
+import type { Address } from '../protocol.js'
 import { dialPodNetwork } from './client.js'
 import { openPortMap } from './port-map.js'
 

@@ -3,21 +3,17 @@
  * the pod's kubelet (kubelet/pkg/cri/streaming/remotecommand).
  */
 
-import { badRequest, internalError, type Status } from '../../api/meta/status.js'
-import { codeOf, messageOf } from '../../base/errors.js'
-import { type ChannelSession, channelsReply } from '../../http/channels.js'
-import type { CreateHeaderCompression, Incoming, Reply } from '../../http/listener.js'
-import { spdyChannelsReply } from '../../http/spdy-channels.js'
-import { asksForSpdy } from '../../http/upgrade.js'
-import type { Context } from '../../kernel/context.js'
-import type { Stream } from '../../kernel/stream.js'
-import { type ExecDown, type ExecParams, type ExecUp, type KubeletProtocol, kubeletName } from '../../node/kubelet/protocol.js'
-import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
-import type { Lookup } from '../watch-cache/lookup.js'
-import { containerOf, kubeletError, placed, podOf } from './pod.js'
+import { badRequest, internalError, type Status } from '../api/meta/status.js'
+import { type ChannelSession, channelsReply } from '../http/channels.js'
+import type { Incoming, Reply } from '../http/listener.js'
+import { spdyChannelsReply } from '../http/spdy-channels.js'
+import { asksForSpdy } from '../http/upgrade.js'
+import type { Stream } from '../kernel/stream.js'
+import { type Backend, kubeletError } from './backend.js'
+import type { ExecDown, ExecParams, ExecUp } from './protocol.js'
 
 /** Channels of remote commands. */
-const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const
+export const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const
 
 /** Subprotocols in order of preference; those before v4 carry the error as text. */
 const execProtocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', 'channel.k8s.io', 'base64.channel.k8s.io', '']
@@ -26,48 +22,21 @@ type Channels = Parameters<ChannelSession['run']>[0]
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** Throws ApiError 404 and 400 for a pod or container that there is not, or options that make no sense. */
-export async function execAnswer(
-  call: ApiCall,
-  incoming: Incoming,
-  { context, lookup, compression }: { context: Context; lookup: Lookup; compression: CreateHeaderCompression },
-): Promise<Reply> {
-  const target = call.target as ResourceTarget
-  const method = target.subresource?.name === 'attach' ? 'attach' : 'exec'
-  const pod = await podOf(target, lookup)
-  const asked = call.query.get('container') ?? ''
-  const place = placed(pod)
-  const params: ExecParams = {
-    namespace: target.namespace,
-    pod: target.name,
-    container: containerOf(pod, asked),
-    command: method === 'exec' ? call.query.getAll('command') : [],
-    ...streamsOf(call.query),
-  }
+export type ExecMethod = 'exec' | 'attach'
+
+/** Throws ApiError 400. */
+export function validExecParams(method: ExecMethod, params: ExecParams): ExecParams {
+  if (!params.stdin && !params.stdout && !params.stderr) throw badRequest('you must specify at least 1 of stdin, stdout, stderr')
   if (method === 'exec' && params.command.length === 0) throw badRequest('you must specify at least 1 command for the container')
-  const { phase } = (pod.status ?? {}) as { phase?: string }
-  if (phase === 'Succeeded' || phase === 'Failed')
-    throw badRequest(`cannot exec into a container in a completed pod; current phase is ${phase}`)
-  const open = (signal: AbortSignal): Stream<ExecDown, ExecUp> =>
-    context.actor<KubeletProtocol>(kubeletName(place.node)).stream(method, params, { signal })
-  const streams = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => params[name]), ...(params.tty ? ['resize'] : [])]
-  const session = execSession(params, () => open(call.signal))
-  return asksForSpdy(incoming)
-    ? spdyChannelsReply(session, streams, incoming, compression)
-    : channelsReply(session, execProtocols, incoming)
+  // A terminal has one output.
+  return { ...params, command: method === 'exec' ? params.command : [], stderr: params.stderr && !params.tty }
 }
 
-function streamsOf(query: URLSearchParams): Pick<ExecParams, 'stdin' | 'stdout' | 'stderr' | 'tty'> {
-  const flag = (name: string, otherwise: boolean): boolean => {
-    const value = query.get(name)
-    return value === null ? otherwise : value !== 'false' && value !== '0'
-  }
-  const tty = flag('tty', false)
-  // PodExecOptions' defaults are in pkg/apis/core/v1 SetDefaults_PodExecOptions: stdout and stderr, nothing else.
-  const streams = { stdin: flag('stdin', false), stdout: flag('stdout', true), stderr: flag('stderr', true), tty }
-  if (!streams.stdin && !streams.stdout && !streams.stderr) throw badRequest('you must specify at least 1 of stdin, stdout, stderr')
-  // A terminal has one output.
-  return { ...streams, stderr: streams.stderr && !tty }
+export function execReply({ kubelet, compression }: Backend, method: ExecMethod, params: ExecParams, incoming: Incoming): Reply {
+  const session = execSession(params, () => kubelet.stream(method, params, { signal: incoming.signal }))
+  if (!asksForSpdy(incoming)) return channelsReply(session, execProtocols, incoming)
+  const streams = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => params[name]), ...(params.tty ? ['resize'] : [])]
+  return spdyChannelsReply(session, streams, incoming, compression)
 }
 
 function execSession(params: ExecParams, open: () => Stream<ExecDown, ExecUp>): ChannelSession {
@@ -125,7 +94,7 @@ async function outputOf(io: Channels, stream: Stream<ExecDown, ExecUp>, wanted: 
     }
     return success
   } catch (error) {
-    return kubeletError(codeOf(error), messageOf(error)).status
+    return kubeletError(error).status
   }
 }
 

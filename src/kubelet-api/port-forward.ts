@@ -3,29 +3,20 @@
  * WebSocket, or as numbered channels of a WebSocket (kubelet/pkg/cri/streaming/portforward).
  */
 
-import { ApiError, badRequest } from '../../api/meta/status.js'
-import { messageOf } from '../../base/errors.js'
-import { ByteQueue } from '../../http/byte-queue.js'
-import { runChannels } from '../../http/channels.js'
-import type { CreateHeaderCompression, Incoming, MessageSocket, Reply } from '../../http/listener.js'
-import { offeredProtocols } from '../../http/negotiate.js'
-import { type SpdyStream, serveSpdy } from '../../http/spdy.js'
-import { asksForSpdy, spdyReply, tunnel } from '../../http/upgrade.js'
-import type { Context } from '../../kernel/context.js'
-import { type KubeletProtocol, kubeletName } from '../../node/kubelet/protocol.js'
-import type { ApiCall, ResourceTarget } from '../pipeline/request.js'
-import type { Lookup } from '../watch-cache/lookup.js'
-import { placed, podOf } from './pod.js'
+import { ApiError, badRequest } from '../api/meta/status.js'
+import { messageOf } from '../base/errors.js'
+import { ByteQueue } from '../http/byte-queue.js'
+import { runChannels } from '../http/channels.js'
+import type { Incoming, MessageSocket, Reply } from '../http/listener.js'
+import { offeredProtocols } from '../http/negotiate.js'
+import { type SpdyStream, serveSpdy } from '../http/spdy.js'
+import { asksForSpdy, spdyReply, tunnel } from '../http/upgrade.js'
+import type { Backend } from './backend.js'
+import type { PodName } from './protocol.js'
 
-const spdyProtocol = 'portforward.k8s.io'
-const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io'
+export const spdyProtocol = 'portforward.k8s.io'
+export const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io'
 const channelProtocols = ['v4.channel.k8s.io', 'v4.base64.channel.k8s.io', '']
-
-interface Options {
-  readonly context: Context
-  readonly lookup: Lookup
-  readonly compression: CreateHeaderCompression
-}
 
 /** One direction to the client. */
 interface Outlet {
@@ -38,11 +29,9 @@ type Forward = (port: number, received: AsyncIterable<Uint8Array>, data: Outlet,
 
 const encoder = new TextEncoder()
 
-/** Throws ApiError 404 and 400. */
-export async function portForwardReply(call: ApiCall, incoming: Incoming, { context, lookup, compression }: Options): Promise<Reply> {
-  const target = call.target as ResourceTarget
-  const { namespace, pod, node } = placed(await podOf(target, lookup))
-  const forward: Forward = (port, received, data, error) => carry(context, node, { namespace, pod, port }, { received, data, error })
+/** `portLists` are comma-separated, and used only with numbered channels. Throws ApiError 400 and 403. */
+export function portForwardReply({ kubelet, compression }: Backend, pod: PodName, portLists: readonly string[], incoming: Incoming): Reply {
+  const forward: Forward = (port, received, data, error) => carry(kubelet, { ...pod, port }, { received, data, error })
   if (asksForSpdy(incoming)) return spdyReply(incoming, [spdyProtocol], (duplex) => serveSpdy(duplex, compression, pairs(forward)))
   if (incoming.upgrade !== 'websocket') throw badRequest('Upgrade request required')
   const offered = offeredProtocols(incoming.headers)
@@ -56,19 +45,18 @@ export async function portForwardReply(call: ApiCall, incoming: Incoming, { cont
   const protocol = offered.length === 0 ? '' : offered.find((one) => channelProtocols.includes(one))
   if (protocol === undefined)
     throw new ApiError(403, 'Forbidden', `unable to negotiate a subprotocol: client offers [${offered.join(' ')}]`)
-  const ports = portsOf(call.query)
+  const ports = portsOf(portLists)
   return { type: 'websocket', protocol, headers: {}, run: (socket) => runNumbered(socket, ports, forward) }
 }
 
 /** Carries bytes between a client and a port of the pod until either has ended. */
 async function carry(
-  context: Context,
-  node: string,
-  to: { readonly namespace: string; readonly pod: string; readonly port: number },
+  kubelet: Backend['kubelet'],
+  to: PodName & { readonly port: number },
   { received, data, error }: { readonly received: AsyncIterable<Uint8Array>; readonly data: Outlet; readonly error: Outlet },
 ): Promise<void> {
   try {
-    const stream = context.actor<KubeletProtocol>(kubeletName(node)).stream('dial', { ...to, localhost: true })
+    const stream = kubelet.stream('dial', { ...to, localhost: true })
     const sending = (async () => {
       try {
         for await (const bytes of received) await stream.send({ bytes })
@@ -103,8 +91,8 @@ function pairs(forward: Forward): (stream: SpdyStream) => void {
 }
 
 /** Throws ApiError 400. */
-function portsOf(query: URLSearchParams): number[] {
-  const texts = query.getAll('ports').flatMap((text) => text.split(','))
+function portsOf(lists: readonly string[]): number[] {
+  const texts = lists.flatMap((text) => text.split(','))
   if (texts.length === 0) throw badRequest('query parameter "port" is required')
   return texts.map((text) => {
     const port = Number(text)
@@ -118,7 +106,11 @@ async function runNumbered(socket: MessageSocket, ports: readonly number[], forw
   await runChannels(socket, {
     async run(io) {
       const queues = ports.map(() => new ByteQueue())
-      const outlet = (channel: number): Outlet => ({ send: (bytes) => io.send(channel, bytes), end: () => Promise.resolve() })
+      // These channels have no half-close, so the end of the pod's side ends the connection.
+      const outlet = (channel: number): Outlet => ({
+        send: (bytes) => io.send(channel, bytes),
+        end: async () => queues[channel >> 1]?.end(),
+      })
       for (const [i, port] of ports.entries())
         for (const channel of [2 * i, 2 * i + 1]) await io.send(channel, new Uint8Array([port & 255, port >> 8]))
       void (async () => {

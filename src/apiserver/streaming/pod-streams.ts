@@ -1,0 +1,71 @@
+/** pods/log, exec, attach and portforward: checks the request against the pod, and passes it to the pod's kubelet. */
+import { badRequest } from '../../api/meta/status.js'
+import { toBase64 } from '../../http/channels.js'
+import type { Incoming, MessageSocket, Reply } from '../../http/listener.js'
+import { offeredProtocols } from '../../http/negotiate.js'
+import { validExecParams } from '../../kubelet-api/exec.js'
+import { logOptionsOf } from '../../kubelet-api/logs.js'
+import type { Kubelets } from '../kubelets/kubelet.js'
+import type { Answer, ApiCall, ResourceTarget } from '../pipeline/request.js'
+import type { Lookup } from '../watch-cache/lookup.js'
+import { containerOf, nodeOf, placed, podOf } from './pod.js'
+
+interface Options {
+  readonly kubelets: Kubelets
+  readonly lookup: Lookup
+}
+
+export async function podLog(call: ApiCall, incoming: Incoming, { kubelets, lookup }: Options): Promise<Answer | Reply> {
+  const target = call.target as ResourceTarget
+  const options = logOptionsOf(call.query)
+  const pod = await podOf(target, lookup)
+  const container = containerOf(pod, call.query.get('container') ?? '')
+  const node = nodeOf(pod)
+  if (node === undefined) return { type: 'bytes', code: 204, headers: {}, body: new Uint8Array(0) }
+  const kubelet = kubelets(node, { skipTlsVerify: flag(call, 'insecureSkipTLSVerifyBackend', false) })
+  const bytes = await kubelet.logs({ namespace: target.namespace, pod: target.name, container, ...options }, call.signal)
+  if (incoming.upgrade === 'websocket') return overWebSocket(bytes, incoming)
+  return { type: 'stream', code: 200, headers: { 'content-type': 'text/plain' }, chunks: bytes }
+}
+
+/** One message a chunk after an empty one, as bytes or base64 (apiserver/pkg/util/wsstream Reader). */
+function overWebSocket(bytes: AsyncIterable<Uint8Array>, incoming: Incoming): Reply {
+  const offered = offeredProtocols(incoming.headers)
+  const protocol = ['binary.k8s.io', 'base64.binary.k8s.io'].find((one) => offered.includes(one)) ?? ''
+  const encode = (chunk: Uint8Array): string | Uint8Array => (protocol === 'base64.binary.k8s.io' ? toBase64(chunk) : chunk)
+  async function run(socket: MessageSocket): Promise<void> {
+    await socket.send(encode(new Uint8Array(0)))
+    for await (const chunk of bytes) await socket.send(encode(chunk))
+  }
+  return { type: 'websocket', protocol, headers: {}, run }
+}
+
+export async function podExec(call: ApiCall, incoming: Incoming, { kubelets, lookup }: Options): Promise<Reply> {
+  const target = call.target as ResourceTarget
+  const method = target.subresource?.name === 'attach' ? 'attach' : 'exec'
+  const { namespace, pod, node, object } = placed(await podOf(target, lookup))
+  const params = validExecParams(method, {
+    namespace,
+    pod,
+    container: containerOf(object, call.query.get('container') ?? ''),
+    command: call.query.getAll('command'),
+    stdin: flag(call, 'stdin', false),
+    stdout: flag(call, 'stdout', true),
+    stderr: flag(call, 'stderr', true),
+    tty: flag(call, 'tty', false),
+  })
+  const { phase } = (object.status ?? {}) as { phase?: string }
+  if (phase === 'Succeeded' || phase === 'Failed')
+    throw badRequest(`cannot exec into a container in a completed pod; current phase is ${phase}`)
+  return kubelets(node).exec(method, params, incoming)
+}
+
+export async function podPortForward(call: ApiCall, incoming: Incoming, { kubelets, lookup }: Options): Promise<Reply> {
+  const { namespace, pod, node } = placed(await podOf(call.target as ResourceTarget, lookup))
+  return kubelets(node).portForward({ namespace, pod }, call.query.getAll('ports'), incoming)
+}
+
+function flag({ query }: ApiCall, name: string, otherwise: boolean): boolean {
+  const value = query.get(name)?.toLowerCase()
+  return value === undefined ? otherwise : value !== 'false' && value !== '0'
+}

@@ -1,0 +1,60 @@
+/** Serves the kubelet API over HTTPS, for API servers in other processes and for monitoring agents. */
+import { ApiError } from '../../api/meta/status.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { createClient } from '../../client/client.js'
+import type { Transport } from '../../client/transport.js'
+import type { CreateHeaderCompression, Incoming, Listening, Reply } from '../../http/listener.js'
+import type { Instance } from '../../kernel/behaviour.js'
+import type { Context } from '../../kernel/context.js'
+import type { KubeletApiProtocol, NodeAnswer } from '../../kubelet-api/protocol.js'
+import type { KubeletConfig, KubeletServerConfig } from './config.js'
+import type { KubeletProtocol } from './protocol.js'
+import { createAccessCheck } from './server-auth.js'
+
+/** Rejects with 'ListenFailed' or 'FileUnusable'. */
+export type Listen = (
+  config: KubeletServerConfig,
+  context: Context,
+  serve: (incoming: Incoming, compression: CreateHeaderCompression) => Promise<Reply>,
+) => Promise<Listening>
+
+export type KubeletInstance = Instance<KubeletProtocol> & { readonly calls: { http(params: { path: string }): Promise<NodeAnswer> } }
+
+interface ServerParts {
+  readonly context: Context
+  readonly config: KubeletConfig
+  readonly transport: Transport
+  readonly listen: Listen | undefined
+}
+
+const drainMs = 1_000
+
+/** Listens if the configuration asks for it, and then starts the kubelet with the bound port. */
+export async function withServer(
+  { context, config, transport, listen }: ServerParts,
+  start: (config: KubeletConfig) => KubeletInstance,
+): Promise<Instance<KubeletProtocol>> {
+  if (!config.server) return start(config)
+  if (!listen) throw new CodedError('NoSuchPort', 'Cannot serve the kubelet API without a network')
+  const { serveKubeletApi, textReply } = await import('../../kubelet-api/routes.js')
+  const { clock, log } = context
+  const checkAccess = createAccessCheck({ client: createClient({ transport, clock, userAgent: 'kubelet' }), clock, log, node: config.node })
+  // Streams go to this actor as messages, which gives them flow control. A call to itself would count as a deadlock.
+  const kubelet = context.actor<KubeletApiProtocol>(context.self.name)
+  const get = (path: string): Promise<NodeAnswer> => instance.calls.http({ path })
+  const listening = await listen(config.server, context, async (incoming, compression) => {
+    try {
+      await checkAccess(incoming)
+      return await serveKubeletApi({ kubelet, get, clock, compression }, incoming.url, incoming)
+    } catch (error) {
+      return textReply(error instanceof ApiError ? (error.status.code ?? 500) : 500, messageOf(error))
+    }
+  })
+  const instance = start({ ...config, server: { ...config.server, port: listening.port } })
+  return {
+    ...instance,
+    async terminate(...parameters) {
+      await Promise.all([listening.close(drainMs), instance.terminate?.(...parameters)])
+    },
+  }
+}
