@@ -34,6 +34,7 @@ export type { PortForward } from './cluster/testing/port-forward.js'
 export type { Checkpoint, ClusterClock, ClusterNodes, NodeOptions } from './cluster/testing/types.js'
 export type { WaitCondition } from './cluster/testing/wait.js'
 export type { ClusterWebhooks, WebhookServing } from './cluster/testing/webhooks.js'
+export type { ClusterTokens, CreatedToken, TokenInfo, TokenOptions } from './cluster/token-types.js'
 export type { TraceOptions, TraceRecording } from './cluster/trace-feed.js'
 export type { Cluster, ClusterEvent, Progress } from './cluster/types.js'
 export type {

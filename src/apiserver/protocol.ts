@@ -133,6 +133,7 @@ export function userOfActor(role: string, name: string): { name: string; groups:
     case 'kubelet':
       return { name: `system:node:${name.replace(/^kubelet-/, '')}`, groups: ['system:nodes', 'system:authenticated'] }
     case 'proxy':
+    case 'routes':
       return { name: 'system:kube-proxy', groups: ['system:authenticated'] }
     case 'dns':
       return serviceAccount('coredns')

@@ -1,8 +1,8 @@
-/** The command socket's routes for checkpoints, the clock, nodes and the dashboard: POST /control/NAME, with JSON in and out. */
+/** The command socket's routes for checkpoints, the clock, nodes, tokens and the dashboard: POST /control/NAME, with JSON in and out. */
 import { type IncomingMessage, request } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { CodedError, fromWire, messageOf, type WireError } from '../base/errors.js'
-import type { CallOptions, Checkpoint, Cluster, NodeOptions } from '../index.js'
+import type { CallOptions, Checkpoint, Cluster, NodeOptions, TokenOptions } from '../index.js'
 import { dashboardControls } from './dashboard-control.js'
 
 /** Each holds a copy of all objects. */
@@ -30,6 +30,9 @@ function controlsOf(cluster: Cluster) {
     ...dashboardControls(cluster),
     now,
     advance: ({ duration, ...options }: CallOptions & { readonly duration: string }) => cluster.clock.advance(duration, options).then(now),
+    'token-create': (options: TokenOptions) => cluster.tokens.create(options),
+    'token-list': (options: CallOptions) => cluster.tokens.list(options),
+    'token-delete': ({ name, ...options }: Named) => cluster.tokens.delete(name, options),
     'node-list': () => cluster.nodes.list(),
     'node-add': (options: NodeOptions) => cluster.nodes.add(options),
     'node-stop': ({ name, ...options }: Named) => cluster.nodes.stop(name, options),

@@ -50,7 +50,8 @@ export async function createCluster(options: ClusterOptions = {}, onProgress: (p
 async function withArguments(settings: ClusterSettings, options: ClusterOptions): Promise<ClusterSettings> {
   if (!saysComponents(options)) return settings
   const { componentSettings } = await import('./arguments/settings.js')
-  const around = { read: readArgumentFile, simulated: settings.runtime !== 'process', controllers: controllerNames }
+  const simulated = settings.runtime !== 'process' || settings.advertiseAddress !== undefined
+  const around = { read: readArgumentFile, simulated, controllers: controllerNames }
   return withComponents(settings, componentSettings(options, around))
 }
 

@@ -14,6 +14,7 @@ const entries: Readonly<Record<string, URL>> = {
   kubelet: new URL('../../actors/kubelet.cjs', import.meta.url),
   external: new URL('../../actors/external.cjs', import.meta.url),
   dns: new URL('../../actors/dns.cjs', import.meta.url),
+  routes: new URL('../../actors/routes.cjs', import.meta.url),
   proxy: new URL('../../actors/proxy.cjs', import.meta.url),
 }
 

@@ -22,6 +22,11 @@ export interface ClusterOptions extends ComponentArguments, StartOptions {
   readonly replicas?: number
   /** Address the API server listens on. Default 127.0.0.1. */
   readonly host?: string
+  /**
+   * The IPv4 address at which other hosts reach this one, for a cluster that they can join; see docs/guides/join.md. `host` then
+   * defaults to it, and `nodes` to 0.
+   */
+  readonly advertiseAddress?: string
   /** Port of the API server; 0 picks a free one. Default 0. */
   readonly port?: number
   /**
@@ -103,6 +108,8 @@ export interface ClusterSettings {
   readonly runtime: RuntimeName
   readonly replicas: number
   readonly host: string
+  /** Set for a cluster that spans hosts (multi-host.ts). */
+  readonly advertiseAddress?: string
   readonly port: number
   readonly apiServers: number
   /** Absent: etcd's API is not served. */
@@ -235,7 +242,8 @@ function refuse(option: string, value: unknown, must: string): never {
 /** Defaults and checks. Throws code 'InvalidOption', details {option}. */
 export function resolveOptions(options: ClusterOptions): ClusterSettings {
   const [runtime = 'process'] = parseRuntimes(options.runtime)
-  const { name = 'troupe', nodes = 3, replicas = 3, host = '127.0.0.1', port = 0, raftProfile = 'default' } = options
+  const { advertiseAddress, nodes = advertiseAddress ? 0 : 3, host = advertiseAddress ?? '127.0.0.1' } = options
+  const { name = 'troupe', replicas = 3, port = 0, raftProfile = 'default' } = options
   if (!/^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/.test(name)) refuse('name', name, 'at most 40 lower-case letters, digits and dashes')
   const nodesMax = runtime === 'sim' ? simulatedNodesMax : realNodesMax
   if (!Number.isInteger(nodes) || nodes < 0 || nodes > nodesMax) refuse('nodes', nodes, `an integer from 0 to ${nodesMax}`)
@@ -265,6 +273,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     runtime,
     replicas: externalEtcd ? 1 : replicas,
     host,
+    ...(advertiseAddress === undefined ? {} : { advertiseAddress }),
     port,
     apiServers,
     ...(etcdPort === undefined ? {} : { etcdPort }),

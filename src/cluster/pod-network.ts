@@ -1,4 +1,4 @@
-/** The address plan of a cluster on the oci runtime, and each component's part of it. These addresses exist only in the cluster's namespaces. */
+/** The address plan of a cluster that uses the oci runtime or spans hosts, and each component's part of it. */
 import { type Cidr, cidrContains, formatIp, parseCidr } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
 import { networkSocketOf } from '../base/network-socket.js'
@@ -17,8 +17,16 @@ interface Endpoints {
   readonly nameServer?: NameServer
 }
 
-export function podRangesOf({ components, runtime }: ClusterSettings): { allocate: boolean; clusterCidr: string; maskSize: number } {
-  const { allocate = runtime === 'oci', clusterCidr = '10.244.0.0/16', maskSize = 24 } = components?.podRanges ?? {}
+export function podRangesOf({ components, runtime, advertiseAddress }: ClusterSettings): {
+  allocate: boolean
+  clusterCidr: string
+  maskSize: number
+} {
+  const {
+    allocate = runtime === 'oci' || advertiseAddress !== undefined,
+    clusterCidr = '10.244.0.0/16',
+    maskSize = 24,
+  } = components?.podRanges ?? {}
   return { allocate, clusterCidr, maskSize }
 }
 
@@ -32,6 +40,12 @@ function addressIn(range: string, offset: number): string {
 /** It lies in the first node-sized part of the pod range, which no node gets. */
 export const dnsEndpointOf = (settings: ClusterSettings): string => addressIn(podRangesOf(settings).clusterCidr, 10)
 
+/** In a cluster that spans hosts, every node serves the one endpoint of kube-dns. Port 53 may belong to the host's own resolver. */
+export function nodeLocalDnsOf(settings: ClusterSettings): { service: string; endpoint: { ip: string; port: number } } | undefined {
+  if (!settings.advertiseAddress || settings.components?.hasDns === false) return undefined
+  return { service: addressIn(settings.serviceCidr, 10), endpoint: { ip: dnsEndpointOf(settings), port: 10_053 } }
+}
+
 /** The addresses of the node with this number, from 1. Throws 'InvalidOption' if they do not fit. */
 export function podNetworkNode(number: number, settings: ClusterSettings): Pick<NodeSettings, 'ip' | 'podCidr'> {
   const { clusterCidr, maskSize } = podRangesOf(settings)
@@ -41,15 +55,20 @@ export function podNetworkNode(number: number, settings: ClusterSettings): Pick<
   return { ip: addressIn(nodeCidr, number + 1), podCidr: `${addressIn(clusterCidr, number * 2 ** (32 - maskSize))}/${maskSize}` }
 }
 
-/** Throws 'InvalidOption' for ranges that overlap or are too small. */
-export function withPodNetwork(settings: ClusterSettings): ClusterSettings {
-  const serviceCidr = settings.components?.serviceCidr ?? '10.96.0.0/16'
-  const fixed = { node: nodeCidr, loopback: '127.0.0.0/8', 'link-local': '169.254.0.0/16' }
-  const ranges = Object.entries({ pod: podRangesOf(settings).clusterCidr, Service: serviceCidr, ...fixed })
+/** Throws 'InvalidOption' if two of the named ranges overlap. */
+export function checkRanges(named: Readonly<Record<string, string>>): void {
+  const ranges = Object.entries(named)
   for (const [name, range] of ranges)
     for (const [otherName, other] of ranges)
       if (name !== otherName && cidrContains(rangeOf(other), rangeOf(range).base))
         throw new CodedError('InvalidOption', `The ${name} range ${range} overlaps the ${otherName} range ${other}`)
+}
+
+/** Throws 'InvalidOption' for ranges that overlap or are too small. */
+export function withPodNetwork(settings: ClusterSettings): ClusterSettings {
+  const serviceCidr = settings.components?.serviceCidr ?? '10.96.0.0/16'
+  const fixed = { node: nodeCidr, loopback: '127.0.0.0/8', 'link-local': '169.254.0.0/16' }
+  checkRanges({ pod: podRangesOf(settings).clusterCidr, Service: serviceCidr, ...fixed })
   return { ...settings, serviceCidr, nodes: settings.nodes.map((node, i) => ({ ...node, ...podNetworkNode(i + 1, settings) })) }
 }
 
@@ -57,8 +76,8 @@ export function withPodNetwork(settings: ClusterSettings): ClusterSettings {
 export function nodeIpamOf(settings: ClusterSettings): object | undefined {
   const { allocate, clusterCidr, maskSize } = podRangesOf(settings)
   const given = settings.components?.podRanges
-  const isOci = settings.runtime === 'oci'
-  if (!allocate && !isOci && (given?.clusterCidr || given?.maskSize))
+  const hasRanges = settings.runtime === 'oci' || settings.advertiseAddress !== undefined
+  if (!allocate && !hasRanges && (given?.clusterCidr || given?.maskSize))
     throw new CodedError('InvalidOption', '--cluster-cidr and --node-cidr-mask-size need --allocate-node-cidrs or the oci runtime')
   if (maskSize < rangeOf(clusterCidr).prefixBits)
     throw new CodedError('InvalidOption', `A node range of /${maskSize} does not fit in the pod range ${clusterCidr}`)
@@ -66,7 +85,7 @@ export function nodeIpamOf(settings: ClusterSettings): object | undefined {
   const reserved = [
     settings.serviceCidr,
     ...settings.nodes.map(({ podCidr }) => podCidr),
-    ...(isOci ? [`${dnsEndpointOf(settings)}/32`] : []),
+    ...(hasRanges ? [`${dnsEndpointOf(settings)}/32`] : []),
   ]
   return { clusterCidr, maskSize, reserved }
 }
@@ -93,6 +112,9 @@ const hasPodNetwork = ({ runtime }: ClusterSettings, { runtimeSocket }: Endpoint
 
 /** Additions to the API server's configuration. */
 export function apiServerNetwork(settings: ClusterSettings, around: Endpoints): object {
+  const { advertiseAddress } = settings
+  const nameServer = nodeLocalDnsOf(settings)?.endpoint
+  if (advertiseAddress) return { advertiseAddress, ...(nameServer ? { nameServer } : {}) }
   if (around.runtimeSocket === '') return {}
   const { runtime, portMap } = settings
   const unenforced = (reason: string) => ({ networkPolicyWarning: `NetworkPolicy is not enforced ${reason}` })

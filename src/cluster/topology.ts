@@ -19,7 +19,7 @@ import { withActivator } from './activation.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from './pki.js'
-import { apiServerNetwork, nodeIpamOf, proxyNetwork } from './pod-network.js'
+import { apiServerNetwork, nodeIpamOf, podRangesOf, proxyNetwork } from './pod-network.js'
 
 const trustBundlePublisher = 'kube-apiserver-serving-clustertrustbundle-publisher-controller'
 /** Controllers of what is served only where somebody has asked for it, by group-version. */
@@ -215,6 +215,7 @@ function controlPlane(settings: ClusterSettings, around: Surroundings): ChildSpe
   const shared = { rootCa: around.pki.caCertificate, ...components?.controllerSettings, ...(apisOn.length > 0 ? { apisOn } : {}) }
   return [
     ...(components?.hasScheduler === false ? [] : [worker('scheduler', 'scheduler', components?.scheduler ?? {})]),
+    ...(settings.advertiseAddress ? [worker('routes', 'routes', { podSubnet: podRangesOf(settings).clusterCidr })] : []),
     ...(nameServer ? [worker('dns', 'dns', { ip: nameServer.ip, port: nameServer.port, domain: domainOf(components) })] : []),
     ...withActivator(
       controllers.map((name) => {
@@ -276,7 +277,7 @@ function apiServerConfig(settings: ClusterSettings, around: Surroundings, replic
 }
 
 /** How a kubelet's Pods come to the cluster's names, unless it is told of a DNS of somebody's own. */
-function namesFor({ components }: ClusterSettings, { nameServer }: Surroundings): { clusterDns?: string; nameServer?: string } {
+export function namesFor({ components }: ClusterSettings, { nameServer }: Surroundings): { clusterDns?: string; nameServer?: string } {
   if (!nameServer || components?.kubelet.clusterDns) return {}
   const { service, ip, port, isServed } = nameServer
   return { nameServer: `${ip}:${port}`, ...(isServed ? { clusterDns: service } : {}) }

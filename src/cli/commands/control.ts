@@ -4,7 +4,7 @@ import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
 import { registrationOf } from '../registry.js'
 
-interface ControlOptions {
+export interface ControlOptions {
   readonly name: string
   readonly timeout?: number
   readonly json?: boolean
@@ -16,7 +16,7 @@ interface AddOptions extends ControlOptions {
   readonly taint: readonly string[]
 }
 
-async function send<Name extends keyof Controls>(
+export async function send<Name extends keyof Controls>(
   { name, timeout = 30_000 }: ControlOptions,
   control: Name,
   params?: Parameters<Controls[Name]>[0],

@@ -23,6 +23,7 @@ export interface UpOptions extends ComponentWords, AddonFlags {
   readonly nodes: number
   readonly runtime: NonNullable<ClusterOptions['runtime']>
   readonly port: number
+  readonly advertiseAddress?: string
   readonly sharedThreads?: readonly string[]
   readonly apiservers?: number
   readonly etcdPort?: number
@@ -100,7 +101,8 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
     ...rest,
     ...(await componentOptions(options, file)),
     name: options.name,
-    nodes: options.nodes,
+    ...(options.isGiven?.('nodes') === false ? {} : { nodes: options.nodes }),
+    ...(options.advertiseAddress === undefined ? {} : { advertiseAddress: options.advertiseAddress }),
     runtime: options.runtime,
     port: options.port,
     ...(options.apiservers === undefined ? {} : { apiServers: options.apiservers }),

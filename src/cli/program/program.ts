@@ -1,4 +1,5 @@
 /** The command tree. It supplies both `--help` and the command tables of docs/reference/cli.md. */
+
 import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import type { Run } from './arguments.js'
@@ -9,6 +10,7 @@ import { addEnvtest } from './envtest.js'
 import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
+import { addJoin } from './join.js'
 import { addSim } from './sim.js'
 import { addStore } from './store.js'
 import { addStudy } from './study.js'
@@ -33,6 +35,7 @@ export function buildProgram(run: Run): Command {
   addInspect(program, run)
   addDashboard(program, run)
   addControl(program, run)
+  addJoin(program, run)
   addImage(program, run)
   addEnvtest(program, run)
   addSim(program, run)

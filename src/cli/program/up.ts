@@ -20,6 +20,7 @@ export function addUp(program: Command, run: Run): void {
       runtimes,
       'auto',
     )
+    .option('--advertise-address <ip>', 'Listen on this address and let other hosts join; --nodes then defaults to 0')
     .option('--port <port>', 'API server port; 0 reuses the previous port or picks a free one', integer, 0)
     .option('--apiservers <n>', 'Number of API servers, on consecutive ports from --port (default: 1)', integer)
     .option('--etcd-port <port>', 'Serve the etcd API, one port per replica starting here; 0 picks free ports', integer)

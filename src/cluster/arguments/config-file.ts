@@ -20,6 +20,7 @@ const readers = {
   runtime: asText,
   replicas: asInteger,
   host: asText,
+  advertiseAddress: asText,
   port: asInteger,
   apiServers: asInteger,
   dataDir: asText,

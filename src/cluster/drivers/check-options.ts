@@ -29,6 +29,7 @@ const optionTypes: Readonly<Record<keyof ClusterOptions, Type>> = {
   runtime: either(string, strings),
   replicas: number,
   host: string,
+  advertiseAddress: string,
   port: number,
   apiServers: number,
   etcdPort: number,

@@ -17,15 +17,33 @@ export async function planAddresses(
   dataDir: DataDir,
   onClaim: (share: LoopbackShare) => void,
 ): Promise<ClusterSettings> {
+  const state = await dataDir.readState()
+  checkPurpose(settings, dataDir, state)
+  if (settings.advertiseAddress !== undefined) {
+    const planned = await keepRanges((await import('../multi-host.js')).withMultiHostNetwork(settings), dataDir)
+    await dataDir.writeState({ ...(await dataDir.readState()), multiHost: true })
+    return planned
+  }
   if (settings.runtime === 'sim') return settings
   if (settings.runtime === 'oci') return keepRanges(withPodNetwork(settings), dataDir)
-  const state = await dataDir.readState()
   const known = typeof state['loopback'] === 'number' ? state['loopback'] : undefined
   const share = (await probePort('127.128.255.254', 0).catch(() => 0)) ? await claimLoopback(known) : undefined
   if (share) onClaim(share)
   const number = share?.number ?? known ?? mappedShare
   await dataDir.writeState({ ...state, loopback: number })
   return { ...withLoopbackShare(settings, number), ...(share ? {} : { portMap: await createPortMap(dataDir) }) }
+}
+
+/** A cluster cannot move between one host and several, because its Services have addresses from different ranges. */
+function checkPurpose({ advertiseAddress }: ClusterSettings, { path }: DataDir, state: Record<string, unknown>): void {
+  if (state['node']) throw new CodedError('DataDirUnusable', `The data directory ${path} belongs to a node. Start it with "troupe join".`)
+  if (state['multiHost'] && !advertiseAddress)
+    throw new CodedError('InvalidOption', `The cluster in ${path} spans hosts. Start it with --advertise-address.`)
+  if (state['loopback'] !== undefined && advertiseAddress)
+    throw new CodedError(
+      'InvalidOption',
+      `The cluster in ${path} was created without --advertise-address. Use another --name or --data-dir.`,
+    )
 }
 
 /** Stored Nodes and Services have addresses from the ranges, so the ranges cannot change. */

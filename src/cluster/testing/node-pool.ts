@@ -46,8 +46,9 @@ export class NodePool {
 
   /** Why this cluster cannot have more nodes, if so. */
   obstacle(): string | undefined {
-    const { components, runtime, nodes } = this.#cluster.settings
+    const { components, runtime, nodes, advertiseAddress } = this.#cluster.settings
     if (components?.hasKubelets === false) return 'kubelets are disabled'
+    if (advertiseAddress && runtime !== 'sim') return 'a cluster that spans hosts gets its nodes from "troupe join"'
     return runtime !== 'sim' && nodes.length === 0
       ? 'a cluster started with 0 nodes has no container runtime; start it with one node, or with the sim runtime'
       : undefined

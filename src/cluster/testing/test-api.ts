@@ -32,6 +32,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   const clock = createClusterClock(connection, cluster.host, settled)
   const hasAccounts = supervisor.names().includes('serviceaccount-controller')
   const apply = (objects: readonly Unstructured[], options: ApplyOptions) => applyObjects(connection, objects, options, hasAccounts)
+  const tokens = () => import('../tokens.js')
 
   const atStart = { timeoutMs: cluster.startTimeoutMs }
   await pool.resume()
@@ -51,6 +52,11 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     clock,
     chaos: faults.chaos,
     nodes: createNodes({ connection, pool, settings, clock }),
+    tokens: {
+      create: async (options) => (await tokens()).createToken(connection, cluster, clock.now().getTime(), options),
+      list: async (options) => (await tokens()).listTokens(connection, options),
+      delete: async (token, options) => (await tokens()).deleteToken(connection, token, options),
+    },
     // Queued, so that the roles admin, edit and view have their rules by then.
     kubeconfigFor: (identity, options = {}) =>
       connection.exclusive('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),

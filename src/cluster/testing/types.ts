@@ -1,5 +1,7 @@
 /** The part of the Cluster interface that is made for tests; see docs/guides/embed.md. */
+
 import type { Node, Taint } from '../../api/types/core-v1.js'
+import type { ClusterTokens } from '../token-types.js'
 import type { ApplyOptions, DeleteManifestOptions } from './apply.js'
 import type { ClusterClient } from './client.js'
 import type { Identity } from './credentials.js'
@@ -28,6 +30,7 @@ export interface TestApi {
   reset(checkpoint?: Checkpoint, options?: CallOptions): Promise<void>
   readonly clock: ClusterClock
   readonly nodes: ClusterNodes
+  readonly tokens: ClusterTokens
   /** A kubeconfig, as text, that authenticates as a user or ServiceAccount. It grants no permissions. */
   kubeconfigFor(identity: Identity, options?: CallOptions): Promise<string>
   readonly webhooks: ClusterWebhooks

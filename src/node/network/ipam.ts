@@ -44,6 +44,11 @@ export function canonicalCidr(text: string): string | undefined {
   return `${formatAddress(base)}/${bits}`
 }
 
+export function isWithin(range: string, outer: string): boolean {
+  const [part, whole] = [parseCidr(range), parseCidr(outer)]
+  return part.base >= whole.base && part.base + part.size <= whole.base + whole.size
+}
+
 /** The address at this place of the range; 0 is the network's own. */
 export function addressAt(cidr: Cidr, index: number): string {
   return formatAddress(cidr.base + index)

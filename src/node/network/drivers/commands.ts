@@ -1,12 +1,17 @@
-/** Runs ip, nft and conntrack. Every command names its network namespace, so none can touch the host's. */
+/** Runs ip, nft and conntrack. Every command names its network namespace, so none touches the host's by accident. */
+
 import { spawn } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { messageOf } from '../../../base/errors.js'
+import { toolPath } from '../../../kernel/drivers/host-tools.js'
 import { type NftTable, tableUpdate } from '../nftables.js'
+
+/** Only for clusters that span hosts. */
+export const hostNamespace = '/proc/self/ns/net'
 
 function run(program: string, args: readonly string[], input: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { env: { PATH: process.env['PATH'], LC_ALL: 'C' } })
+    const child = spawn(program, args, { env: { PATH: toolPath(), LC_ALL: 'C' } })
     let output = ''
     let errors = ''
     child.once('error', reject)
