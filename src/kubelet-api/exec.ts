@@ -13,7 +13,7 @@ import { type Backend, kubeletError } from './backend.js'
 import type { ExecDown, ExecParams, ExecUp } from './protocol.js'
 
 /** Channels of remote commands. */
-export const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const
+const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const
 
 /** Subprotocols in order of preference; those before v4 carry the error as text. */
 const execProtocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', 'channel.k8s.io', 'base64.channel.k8s.io', '']

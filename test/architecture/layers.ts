@@ -71,6 +71,8 @@ export const layers: Readonly<Record<string, Layer>> = {
       '^src/addons/(catalog[.]ts$|framework/|[^/]+/(protocol|client)[.]ts$)',
       '^src/node/runtime/drivers/(keep-server|process/launch|oci/(launch|probe))[.]ts$',
       '^src/etcd/drivers/client[.]ts$',
+      // exec() and portForward() reach pods on other hosts by WebSocket.
+      '^src/(http/(listener|drivers/websocket)|kubelet-api/protocol)[.]ts$',
     ],
   },
   sim: {

@@ -8,6 +8,7 @@ const full = [
   'package/',
   'hunt/planted',
   'hunt/operator',
+  'kubelet-api/hosts',
   'node/oci/',
   'node/cri/',
   'sim/scenarios',

@@ -1,11 +1,14 @@
-/** A loopback listener that relays each connection over an actor stream. */
+/** A loopback listener that relays each connection to a pod. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Stream } from '../../kernel/stream.js'
 import type { PortForward } from '../testing/port-forward.js'
 
-type Dial = () => Stream<{ readonly bytes: Uint8Array }, { readonly bytes: Uint8Array }>
+export type PodStream<In, Out> = AsyncIterable<In> & Pick<Stream<In, Out>, 'send' | 'close'> & { end?(): void }
+export type ByteStream = PodStream<{ readonly bytes: Uint8Array }, { readonly bytes: Uint8Array }>
+/** The signal closes the stream. */
+type Dial = (signal: AbortSignal) => ByteStream | Promise<ByteStream>
 
 /** Throws 'ListenFailed'. */
 export async function forwardPort(localPort: number, dial: Dial, stopping: AbortSignal): Promise<PortForward> {
@@ -34,11 +37,13 @@ export async function forwardPort(localPort: number, dial: Dial, stopping: Abort
 }
 
 async function relay(socket: Socket, dial: Dial): Promise<void> {
-  const stream = dial()
-  socket.once('close', () => stream.close())
+  const closed = new AbortController()
+  socket.once('close', () => closed.abort())
+  const stream = await dial(closed.signal)
   const upload = async () => {
     for await (const bytes of socket.iterator({ destroyOnReturn: false })) await stream.send({ bytes })
-    stream.end()
+    if (stream.end) stream.end()
+    else stream.close()
   }
   // The pod may stop reading while its response is still on the way.
   upload().catch(() => socket.resume())

@@ -1,10 +1,12 @@
 /** What every call of the test API shares: an administrator's client, a deadline, and the form of its errors. */
+
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, codeOf } from '../../base/errors.js'
 import { type Client, createClient } from '../../client/client.js'
 import type { Transport } from '../../client/transport.js'
 import type { Context } from '../../kernel/context.js'
 import { createSystemClock } from '../../kernel/thread/platform.js'
+import type { Pki } from '../pki.js'
 import type { CallOptions } from './options.js'
 import { ResourceMapper } from './resource-mapper.js'
 
@@ -17,15 +19,31 @@ export class Connection {
   readonly clock = createSystemClock()
   readonly transport: Transport
   readonly context: Context
+  readonly server: string
+  readonly pki: Pki
   readonly client: Client
   readonly mapper: ResourceMapper
   /** Aborted when the cluster begins to stop. */
   readonly stopping: AbortSignal
   #queue: Promise<unknown> = Promise.resolve()
 
-  constructor({ transport, context, signal }: { readonly transport: Transport; readonly context: Context; readonly signal: AbortSignal }) {
+  constructor({
+    transport,
+    context,
+    signal,
+    server,
+    surroundings,
+  }: {
+    readonly server: string
+    readonly surroundings: { readonly pki: Pki }
+    readonly transport: Transport
+    readonly context: Context
+    readonly signal: AbortSignal
+  }) {
     this.transport = transport
     this.context = context
+    this.server = server
+    this.pki = surroundings.pki
     this.stopping = signal
     this.client = createClient({ transport, clock: this.clock, userAgent: 'troupe' })
     this.mapper = new ResourceMapper(this.client)

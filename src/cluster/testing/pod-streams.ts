@@ -1,4 +1,4 @@
-/** Logs, exec and port-forward. The last two are actor streams to the pod's kubelet. */
+/** Logs, exec and port-forward. The last two are actor streams to a local kubelet, and WebSockets otherwise. */
 import type { LabelSelector } from '../../api/meta/object.js'
 import type { Pod, Service } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
@@ -76,9 +76,11 @@ function selectorText({ matchLabels = {}, matchExpressions = [] }: LabelSelector
 const defaultContainer = ({ metadata, spec }: Pod): string =>
   metadata.annotations?.['kubectl.kubernetes.io/default-container'] ?? spec?.containers[0]?.name ?? ''
 
+/** Undefined unless the pod's kubelet runs in this process. */
 function kubeletOf({ context }: Connection, { metadata, spec, status }: Pod) {
   if (!spec?.nodeName) throw new CodedError('BadRequest', `pod ${metadata.name} is ${status?.phase} and has no node`)
-  return context.actor<KubeletProtocol>(`kubelet-${spec.nodeName}`)
+  const name = `kubelet-${spec.nodeName}`
+  return context.running().some((actor) => actor.name === name) ? context.actor<KubeletProtocol>(name) : undefined
 }
 
 export async function readLog({ transport }: Connection, pod: Pod, options: LogOptions, signal: AbortSignal): Promise<string> {
@@ -106,7 +108,9 @@ export async function exec(
   const { container = defaultContainer(pod), stdin } = options
   const input = stdin === undefined ? undefined : Buffer.from(stdin)
   const params = { namespace, pod: name, container, command, stdin: input !== undefined, stdout: true, stderr: true, tty: false }
-  const stream = kubeletOf(connection, pod).stream('exec', params, { signal })
+  const stream =
+    kubeletOf(connection, pod)?.stream('exec', params, { signal }) ??
+    (await (await import('../drivers/remote-streams.js')).remoteExec(connection, params, signal))
   const feed = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length; at += stdinChunkBytes)
       await stream.send({ type: 'stdin', bytes: bytes.subarray(at, at + stdinChunkBytes) })
@@ -145,5 +149,8 @@ export async function portForward(
   if (!Number.isInteger(number) || number < 1 || number > 65_535)
     throw new CodedError('InvalidOption', `it has no port ${JSON.stringify(port)}`)
   const kubelet = kubeletOf(connection, pod)
-  return forwardPort(localPort, () => kubelet.stream('dial', { namespace, pod: name, port: number, localhost: true }), connection.stopping)
+  const to = { namespace, pod: name, port: number, localhost: true }
+  if (kubelet) return forwardPort(localPort, (closed) => kubelet.stream('dial', to, { signal: closed }), connection.stopping)
+  const { remoteDial } = await import('../drivers/remote-streams.js')
+  return forwardPort(localPort, (closed) => remoteDial(connection, to, closed), connection.stopping)
 }

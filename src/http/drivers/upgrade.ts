@@ -5,16 +5,12 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { limits } from '../../base/limits.js'
-import type { Incoming, MessageSocket, Reply, Serve } from '../listener.js'
-import { duplexOf, receivedFrom } from './byte-duplex.js'
+import type { Incoming, Reply, Serve } from '../listener.js'
+import { duplexOf } from './byte-duplex.js'
 import { outletOf } from './outlet.js'
 import { ownTurn } from './own-turn.js'
 import { sendReply } from './reply.js'
-
-/** Bytes a WebSocket may hold unsent before its sender is made to wait. */
-const unsentBytesMax = 1024 * 1024
-/** RFC 6455 section 7.4.1. */
-const normalClosure = 1000
+import { messageSocket } from './websocket.js'
 
 export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (request: IncomingMessage) => Incoming) {
   const sockets = new WebSocketServer({
@@ -65,29 +61,6 @@ async function runWebSocket(websocket: WebSocket, { protocol, run }: Extract<Rep
     socket.close()
   } catch {
     websocket.close(1011)
-  }
-}
-
-function messageSocket(websocket: WebSocket, protocol: string): MessageSocket {
-  return {
-    protocol,
-    send(message) {
-      return new Promise((resolve, reject) => {
-        websocket.send(message, { binary: typeof message !== 'string' }, (error) => (error ? reject(error) : resolve()))
-        if (websocket.bufferedAmount < unsentBytesMax) resolve()
-      })
-    },
-    received: receivedFrom(
-      (push, end) => {
-        websocket.on('message', (data: Buffer | ArrayBuffer | Buffer[]) =>
-          push(Array.isArray(data) ? Buffer.concat(data) : Buffer.from(data as Buffer)),
-        )
-        websocket.on('close', end)
-      },
-      () => websocket.pause(),
-      () => websocket.resume(),
-    ),
-    close: (code = normalClosure, reason = '') => websocket.close(code, reason),
   }
 }
 
