@@ -4,21 +4,21 @@
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { findTool, toolPath } from '../../src/kernel/drivers/host-tools.js'
-import { createHostCgroup, removeHostCgroups } from './host-cgroups.js'
+import { createHostCgroup } from './host-cgroups.js'
 import { type Exited, processes } from './troupe.js'
 
 /** The test's own address on the bridge, and the hosts' default gateway. */
 export const bridgeAddress = '192.0.2.1'
 
-const marker = 'TROUPE_TEST_HOSTS'
+/** The environment variable that holds the hosts' scratch directory. */
+export const marker = 'TROUPE_TEST_HOSTS'
 const troupeMain = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 const ip = (...commands: string[]) => void execFileSync('ip', ['-batch', '-'], { input: `${commands.join('\n')}\n` })
-const childOf = (pid?: number) => processes().find(({ parent }) => parent === pid)?.pid
+export const childOf = (pid?: number) => processes().find(({ parent }) => parent === pid)?.pid
 
 /** A reason for tap's `skip`. */
 export function missingForHosts(): string | false {
@@ -45,19 +45,9 @@ export async function enterHostNetwork(missing: string | false = false): Promise
     await new Promise((resolve) => setImmediate(resolve))
     process.exit(0)
   }
-  const scratch = mkdtempSync(join(tmpdir(), 'hosts-'))
-  // The shell is PID 1: it reaps orphans, and its exit kills every host.
-  const test = ['sh', '-c', '"$@"; exit $?', 'sh', process.execPath, ...process.argv.slice(1)]
-  const env = { ...process.env, PATH: toolPath(), [marker]: scratch }
-  const child = spawn('setpriv', ['--pdeathsig=KILL', 'unshare', '-mnp', '--mount-proc', '--kill-child', ...test], {
-    env,
-    stdio: 'inherit',
-  })
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGALRM']) process.on(signal, () => process.kill(childOf(child.pid) ?? child.pid, 'SIGKILL'))
-  const [code] = await once(child, 'exit')
-  removeHostCgroups(basename(scratch))
-  rmdirSync(scratch)
-  process.exit(code ?? 1)
+  // The launcher outlives a killed test to clean up. Blocking here keeps this process's own tap timeout from firing.
+  const launcher = [process.execPath, fileURLToPath(new URL('./host-launcher.js', import.meta.url)), ...process.argv.slice(1)]
+  process.exit(spawnSync('setsid', ['setpriv', '--pdeathsig=TERM', ...launcher], { stdio: 'inherit' }).status ?? 1)
 }
 
 /** Upstream's kubelet writes these machine-wide settings, so hosts get plain files in their place. */
