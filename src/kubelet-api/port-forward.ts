@@ -91,7 +91,7 @@ function pairs(forward: Forward): (stream: SpdyStream) => void {
 }
 
 /** Throws ApiError 400. */
-function portsOf(lists: readonly string[]): number[] {
+export function portsOf(lists: readonly string[]): number[] {
   const texts = lists.flatMap((text) => text.split(','))
   if (texts.length === 0) throw badRequest('query parameter "port" is required')
   return texts.map((text) => {

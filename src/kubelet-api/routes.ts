@@ -1,14 +1,21 @@
 /** The kubelet's HTTP routes (upstream's pkg/kubelet/server). The caller has authorized the request. */
+
 import { badRequest } from '../api/meta/status.js'
 import type { Incoming, Reply } from '../http/listener.js'
 import type { Backend } from './backend.js'
 import { type ExecMethod, execReply, validExecParams } from './exec.js'
 import { logOptionsOf, openLogs } from './logs.js'
-import { portForwardReply } from './port-forward.js'
-import type { ExecParams, PodName } from './protocol.js'
+import { portForwardReply, portsOf } from './port-forward.js'
+import type { ExecParams, PodName, StreamTarget } from './protocol.js'
+import { relayExec, relayPortForward, type Upgrade } from './relay.js'
+
+export interface RoutedBackend extends Backend {
+  /** Set if the container runtime serves exec, attach and port-forward itself. */
+  readonly streamingServer?: ((target: StreamTarget) => Upgrade) | undefined
+}
 
 /** Serves `target`, a path with its query. Throws ApiError. */
-export async function serveKubeletApi(backend: Backend, target: string, incoming: Incoming): Promise<Reply> {
+export async function serveKubeletApi(backend: RoutedBackend, target: string, incoming: Incoming): Promise<Reply> {
   const [path = ''] = target.split('?', 1)
   const query = new URLSearchParams(target.slice(path.length + 1))
   const [, route, ...names] = path.split('/')
@@ -21,8 +28,18 @@ export async function serveKubeletApi(backend: Backend, target: string, incoming
   const container = route === 'portForward' ? '' : (names.pop() ?? '')
   const pod = podNameOf(names)
   if (!pod) return textReply(404, '404 page not found\n')
-  if (route === 'portForward') return portForwardReply(backend, pod, query.getAll('port'), incoming)
-  if (route !== 'containerLogs') return execReply(backend, route, execParamsOf(route, { ...pod, container }, query), incoming)
+  const { streamingServer } = backend
+  if (route === 'portForward') {
+    const ports = query.getAll('port')
+    if (!streamingServer) return portForwardReply(backend, pod, ports, incoming)
+    return relayPortForward(streamingServer({ type: route, ...pod, ports: ports.length > 0 ? portsOf(ports) : [] }), incoming)
+  }
+  if (route !== 'containerLogs') {
+    const params = execParamsOf(route, { ...pod, container }, query)
+    return streamingServer
+      ? relayExec(streamingServer({ type: route, ...params }), params, incoming)
+      : execReply(backend, route, params, incoming)
+  }
   const stream = query.get('stream') ?? 'All'
   if (stream !== 'All') throw badRequest(`unable to return the given log stream: ${JSON.stringify(stream)}`)
   const chunks = await openLogs(backend, { ...pod, container, ...logOptionsOf(query) }, incoming.signal)

@@ -1,27 +1,22 @@
 /** A kubelet in another process, Troupe's or upstream's. Upgraded connections pass through as bytes. */
 import { ApiError, badRequest, internalError } from '../../api/meta/status.js'
 import { parseIp } from '../../api/validation/ip.js'
-import type { ByteDuplex, Incoming, Reply } from '../../http/listener.js'
-import { offeredProtocols, splitList } from '../../http/negotiate.js'
-import { splice, tunnel } from '../../http/upgrade.js'
+import type { Incoming, Reply } from '../../http/listener.js'
 import { dialError } from '../../kubelet-api/backend.js'
 import type { ExecMethod } from '../../kubelet-api/exec.js'
-import { spdyProtocol, tunnelProtocol } from '../../kubelet-api/port-forward.js'
 import type { ExecParams, LogsParams, PodName } from '../../kubelet-api/protocol.js'
+import { passThrough, pickHeaders, relayExec, relayedRequest, relayPortForward, type Upgrade } from '../../kubelet-api/relay.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
 import type { ForwardedAnswer, ForwardedRequest, Forwarding } from '../ports/forwarding.js'
-import { type HeaderValues, reasonOf } from '../ports/outbound.js'
+import { reasonOf } from '../ports/outbound.js'
 import type { Kubelet } from './kubelet.js'
 
 type Route = Pick<ForwardedRequest, 'at' | 'serverName' | 'connectTimeoutMs'>
 type Request = Omit<ForwardedRequest, keyof Route>
 type Send = (request: Request) => Promise<ForwardedAnswer>
 
-/** Only these reach a kubelet, so that a node never sees a user's credentials. */
-const requestHeaders = ['accept', 'accept-encoding', 'content-type', 'range', 'user-agent', 'sec-websocket-key', 'sec-websocket-version']
 const responseHeaders = ['content-type', 'content-encoding', 'content-length', 'content-range', 'last-modified', 'x-content-type-options']
 const errorLengthMax = 50_000
-const [v4, v5] = ['v4.channel.k8s.io', 'v5.channel.k8s.io']
 
 export function httpsKubelet({ forwarding, endpoint, ...route }: Route & { forwarding: Forwarding; endpoint: RemoteEndpoint }): Kubelet {
   const send: Send = (request) => forwarding.forward(endpoint, { ...request, ...route })
@@ -49,66 +44,36 @@ async function logs(
   return (await expectStatus(200, send({ method: 'GET', target, headers: {}, signal }))).body
 }
 
-async function exec(send: Send, method: ExecMethod, params: ExecParams, incoming: Incoming): Promise<Reply> {
+function exec(send: Send, method: ExecMethod, params: ExecParams, incoming: Incoming): Promise<Reply> {
   const query = new URLSearchParams(params.command.map((word): [string, string] => ['command', word]))
   const flags = { input: params.stdin, output: params.stdout, error: params.stderr, tty: params.tty }
   for (const [name, isSet] of Object.entries(flags)) if (isSet) query.append(name, '1')
-  // Kubelets before 1.36 lack v5, which differs from v4 only in closing stdin. With stdin they refuse, and kubectl retries with SPDY.
-  const offered = offeredProtocols(incoming.headers)
-  const acceptsV4 = offered.join() === v5 && !params.stdin
-  const target = `/${method}/${params.namespace}/${params.pod}/${params.container}?${query}`
-  const { headers, connection } = await upgrade(send, requestOf(target, incoming, acceptsV4 ? [v5, v4] : offered))
-  return passThrough(acceptsV4 ? { ...headers, 'sec-websocket-protocol': v5 } : headers, connection)
+  return relayExec(upgradeAt(send, `/${method}/${params.namespace}/${params.pod}/${params.container}?${query}`), params, incoming)
 }
 
-async function portForward(send: Send, { namespace, pod }: PodName, ports: readonly string[], incoming: Incoming): Promise<Reply> {
-  const target = `/portForward/${namespace}/${pod}?${new URLSearchParams(ports.length > 0 ? { port: ports.join() } : {})}`
-  if (incoming.upgrade !== 'websocket' || !offeredProtocols(incoming.headers).includes(tunnelProtocol)) {
-    const { headers, connection } = await upgrade(send, requestOf(target, incoming))
-    return passThrough(headers, connection)
-  }
-  // The WebSocket carries SPDY, which every kubelet accepts unwrapped.
-  const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': spdyProtocol }
-  const { connection } = await upgrade(send, { method: 'POST', target, headers, signal: incoming.signal })
-  return { type: 'websocket', protocol: tunnelProtocol, headers: {}, run: (socket) => splice(tunnel(socket), connection) }
+function portForward(send: Send, { namespace, pod }: PodName, ports: readonly string[], incoming: Incoming): Promise<Reply> {
+  const query = new URLSearchParams(ports.length > 0 ? { port: ports.join() } : {})
+  return relayPortForward(upgradeAt(send, `/portForward/${namespace}/${pod}?${query}`), incoming)
 }
 
 async function proxy(send: Send, target: string, incoming: Incoming): Promise<Reply> {
   const hasBody = !incoming.upgrade && ['POST', 'PUT', 'PATCH'].includes(incoming.method)
-  const response = await send({ ...requestOf(target, incoming), body: hasBody ? incoming.bodyStream() : undefined })
-  if (response.connection) return passThrough(response.headers, response.connection)
+  const response = await send({ ...relayedRequest(incoming), target, body: hasBody ? incoming.bodyStream() : undefined })
+  if (response.connection) return passThrough({ headers: response.headers, connection: response.connection })
   if (response.status === 401) throw await errorOf(response)
-  const headers = pick(response.headers, responseHeaders)
+  const headers = pickHeaders(response.headers, responseHeaders)
   // Clients follow redirects with their credentials, so the only one allowed adds a directory's slash.
   const directory = `${target.split('?', 1)[0]?.split('/').at(-1)}/`
   if (String(response.headers['location']).endsWith(directory)) headers['location'] = `./${directory}`
   return { type: 'stream', status: response.status, headers, chunks: response.body }
 }
 
-function requestOf(target: string, incoming: Incoming, protocols = offeredProtocols(incoming.headers)): Request {
-  const headers = pick(incoming.headers, requestHeaders)
-  if (incoming.upgrade) {
-    headers['connection'] = 'Upgrade'
-    headers['upgrade'] = incoming.headers['upgrade'] ?? ''
-    headers['x-stream-protocol-version'] = splitList(incoming.headers['x-stream-protocol-version'])
-    if (protocols.length > 0) headers['sec-websocket-protocol'] = protocols.join(', ')
+function upgradeAt(send: Send, target: string): Upgrade {
+  return async (request) => {
+    const { headers, connection } = await expectStatus(101, send({ ...request, target }))
+    if (!connection) throw dialError('the kubelet did not upgrade the connection')
+    return { headers, connection }
   }
-  return { method: incoming.method, target, headers, signal: incoming.signal }
-}
-
-function pick(headers: HeaderValues, names: readonly string[]): Record<string, string | readonly string[]> {
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => names.includes(name)))
-}
-
-async function upgrade(send: Send, request: Request): Promise<{ headers: HeaderValues; connection: ByteDuplex }> {
-  if (!request.headers['upgrade']) throw badRequest('Upgrade request required')
-  const { headers, connection } = await expectStatus(101, send(request))
-  if (!connection) throw dialError('the kubelet did not upgrade the connection')
-  return { headers, connection }
-}
-
-function passThrough(headers: HeaderValues, connection: ByteDuplex): Reply {
-  return { type: 'raw', headers: { ...headers }, run: (client) => splice(client, connection) }
 }
 
 async function expectStatus(status: number, sent: Promise<ForwardedAnswer>): Promise<ForwardedAnswer> {

@@ -1,4 +1,5 @@
 /** Decides from a Node whether its kubelet is reached by messages or HTTPS, at which address, and how it is verified. */
+import { joinedLabel, kubeletServerName } from '../../api/meta/joined-nodes.js'
 import type { Node } from '../../api/types/core-v1.js'
 import type { CreateHeaderCompression } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
@@ -34,12 +35,12 @@ export function createKubelets({ context, lookup, compression, forwarding, kubel
   return (name, options) => {
     const node = lookup.get({ group: '', resource: 'nodes' }, '', name) as Node | undefined
     if (!forwarding || !node?.status?.addresses?.length || isLocal(node, context)) return messageKubelet(context, compression, name)
-    const isJoined = node.metadata.labels?.['troupe.dev/joined'] !== undefined
+    const isJoined = node.metadata.labels?.[joinedLabel] !== undefined
     return httpsKubelet({
       forwarding,
       endpoint: options?.skipTlsVerify ? unverified : isJoined ? joined : standard,
       at: addressOf(node, kubeletClient),
-      serverName: isJoined ? `${name}.kubelet.invalid` : undefined,
+      serverName: isJoined ? kubeletServerName(name) : undefined,
       connectTimeoutMs: timeoutMs,
     })
   }

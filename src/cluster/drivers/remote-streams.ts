@@ -38,7 +38,7 @@ export async function remoteExec(
   // Only v5 can close stdin, and a command that has started must not be left without its input.
   const socket = await connect(connection, `${pathOf(pods, namespace, pod, 'exec')}?${query}`, [v5], signal).catch((error: CodedError) => {
     if (!stdin || error.code !== 'Forbidden') throw error
-    throw new CodedError('ExecFailed', `${error.message}; stdin needs a Troupe kubelet, or Kubernetes 1.36 or later`)
+    throw new CodedError('ExecFailed', `${error.message}; this node cannot close stdin over a WebSocket, so use kubectl exec -i`)
   })
   return {
     send: (item) => socket.send(item.type === 'stdin' ? onFirstChannel(item.bytes) : closeStdin),

@@ -40,7 +40,7 @@ import type { Prober } from './probes.js'
 import type { KubeletProtocol } from './protocol.js'
 import { type KubeletInstance, type Listen, withServer } from './server.js'
 import { createStaticPods, type ReadManifests, type StaticPods } from './static-pods.js'
-import { kubeletStreams } from './streams.js'
+import { kubeletStreams, type StreamParts, streamingUrlOf } from './streams.js'
 import { createTokenSource } from './tokens.js'
 import type { Volumes } from './volumes.js'
 
@@ -209,13 +209,15 @@ function begin(
         path,
       ),
   })
+  const streamParts: StreamParts = { ...parts, find: (namespace, name) => manager?.find(namespace, name) }
   return {
     calls: {
       http: ({ path }: { path: string }) => http(path),
       powerOff,
       killContainers: ({ ids }) => killContainers(given.runtime, ({ id }) => ids.includes(id)),
     },
-    streams: kubeletStreams({ ...parts, find: (namespace, name) => manager?.find(namespace, name) }),
+    streams: kubeletStreams(streamParts),
+    streamingUrl: streamingUrlOf(streamParts),
     inspect: () =>
       workers().map(({ state }) => ({
         pod: `${state.pod.metadata.namespace}/${state.pod.metadata.name}`,

@@ -1,4 +1,5 @@
 /** Serves the kubelet API over HTTPS, for API servers in other processes and for monitoring agents. */
+
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { createClient } from '../../client/client.js'
@@ -6,19 +7,31 @@ import type { Transport } from '../../client/transport.js'
 import type { CreateHeaderCompression, Incoming, Listening, Reply } from '../../http/listener.js'
 import type { Instance } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
-import type { KubeletApiProtocol, NodeAnswer } from '../../kubelet-api/protocol.js'
+import { kubeletError } from '../../kubelet-api/backend.js'
+import type { KubeletApiProtocol, NodeAnswer, StreamTarget } from '../../kubelet-api/protocol.js'
+import type { RelayedRequest, Upgrade, Upgraded } from '../../kubelet-api/relay.js'
 import type { KubeletConfig, KubeletServerConfig } from './config.js'
 import type { KubeletProtocol } from './protocol.js'
 import { createAccessCheck } from './server-auth.js'
+import type { StreamingUrl } from './streams.js'
+
+export interface StreamingPorts {
+  readonly compression: CreateHeaderCompression
+  /** Sends a handshake to the container runtime's streaming server. */
+  upgrade(url: string, request: RelayedRequest): Promise<Upgraded>
+}
 
 /** Rejects with 'ListenFailed' or 'FileUnusable'. */
 export type Listen = (
   config: KubeletServerConfig,
   context: Context,
-  serve: (incoming: Incoming, compression: CreateHeaderCompression) => Promise<Reply>,
+  serve: (incoming: Incoming, ports: StreamingPorts) => Promise<Reply>,
 ) => Promise<Listening>
 
-export type KubeletInstance = Instance<KubeletProtocol> & { readonly calls: { http(params: { path: string }): Promise<NodeAnswer> } }
+export type KubeletInstance = Instance<KubeletProtocol> & {
+  readonly streamingUrl: StreamingUrl | undefined
+  readonly calls: { http(params: { path: string }): Promise<NodeAnswer> }
+}
 
 interface ServerParts {
   readonly context: Context
@@ -42,19 +55,30 @@ export async function withServer(
   // Streams go to this actor as messages, which gives them flow control. A call to itself would count as a deadlock.
   const kubelet = context.actor<KubeletApiProtocol>(context.self.name)
   const get = (path: string): Promise<NodeAnswer> => instance.calls.http({ path })
-  const listening = await listen(config.server, context, async (incoming, compression) => {
+  const listening = await listen(config.server, context, async (incoming, { compression, upgrade }) => {
     try {
       await checkAccess(incoming)
-      return await serveKubeletApi({ kubelet, get, clock, compression }, incoming.url, incoming)
+      const streamingServer = instance.streamingUrl && streamingServerOf(instance.streamingUrl, upgrade)
+      return await serveKubeletApi({ kubelet, get, clock, compression, streamingServer }, incoming.url, incoming)
     } catch (error) {
       return textReply(error instanceof ApiError ? (error.status.code ?? 500) : 500, messageOf(error))
     }
   })
-  const instance = start({ ...config, server: { ...config.server, port: listening.port } })
+  const instance: KubeletInstance = start({ ...config, server: { ...config.server, port: listening.port } })
   return {
     ...instance,
     async terminate(...parameters) {
       await Promise.all([listening.close(drainMs), instance.terminate?.(...parameters)])
     },
+  }
+}
+
+function streamingServerOf(urlOf: StreamingUrl, upgrade: StreamingPorts['upgrade']): (target: StreamTarget) => Upgrade {
+  return (target) => async (request) => {
+    try {
+      return await upgrade(await urlOf(target), request)
+    } catch (error) {
+      throw error instanceof ApiError ? error : kubeletError(error)
+    }
   }
 }

@@ -4,7 +4,7 @@ import { parseTime } from '../../api/meta/time.js'
 import { CodedError } from '../../base/errors.js'
 import type { Instance } from '../../kernel/behaviour.js'
 import type { Stream } from '../../kernel/stream.js'
-import type { ExecDown, ExecParams, ExecUp, LogsParams, PodName } from '../../kubelet-api/protocol.js'
+import type { ExecDown, ExecParams, ExecUp, LogsParams, PodName, StreamTarget } from '../../kubelet-api/protocol.js'
 import type { Session } from '../runtime/runtime.js'
 import { createLogFormatter } from './logs.js'
 import type { KubeletParts } from './parts.js'
@@ -33,9 +33,7 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
       await serveSession(await parts.runtime.attach(record.id ?? '', { stdin, tty }), params, stream, 0)
     },
     dial: async ({ port, tls = false, localhost = false, ...name }, stream) => {
-      const { state } = podOf(parts, name)
-      if (state.sandbox !== 'ready' || !state.sandboxId) throw badRequest(`pod "${name.pod}" is not running`)
-      const connection = await parts.runtime.dial(state.sandboxId, port, { tls, localhost })
+      const connection = await parts.runtime.dial(readySandbox(parts, name), port, { tls, localhost })
       const up = (async () => {
         for await (const { bytes } of stream) await connection.write(bytes)
         connection.end()
@@ -49,6 +47,25 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
       }
     },
   }
+}
+
+export type StreamingUrl = (target: StreamTarget) => Promise<string>
+
+/** Undefined if the runtime has no streaming server. */
+export function streamingUrlOf(parts: StreamParts): StreamingUrl | undefined {
+  const urlOf = parts.runtime.streamingUrl?.bind(parts.runtime)
+  if (!urlOf) return undefined
+  return async (target) => {
+    if (target.type === 'portForward') return urlOf({ type: target.type, id: readySandbox(parts, target), ports: target.ports })
+    const { type, command, stdin, stdout, stderr, tty } = target
+    return urlOf({ type, id: running(parts, target).record.id ?? '', command, stdin, stdout, stderr, tty })
+  }
+}
+
+function readySandbox(parts: StreamParts, name: PodName): string {
+  const { state } = podOf(parts, name)
+  if (state.sandbox !== 'ready' || !state.sandboxId) throw badRequest(`pod "${name.pod}" is not running`)
+  return state.sandboxId
 }
 
 function podOf(parts: StreamParts, { namespace, pod: name, uid }: PodName): PodWorker {

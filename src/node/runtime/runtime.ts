@@ -390,6 +390,8 @@ export interface Runtime {
   execSync(id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult>
   exec(id: string, options: ExecOptions): Promise<Session>
   attach(id: string, options: Omit<ExecOptions, 'command'>): Promise<Session>
+  /** A one-time URL on the runtime's own streaming server. The kubelet's HTTPS API passes connections through to it. */
+  streamingUrl?(request: StreamingRequest): Promise<string>
   /** With `tls`, the certificate is not verified. With `localhost`, the connection is made inside the pod, as for port-forward. */
   dial(sandboxId: string, port: number, options?: { readonly tls?: boolean; readonly localhost?: boolean }): Promise<Connection>
   /**
@@ -410,3 +412,16 @@ export interface Runtime {
   /** Lets go of the runtime, not of what runs in it. */
   close(): void
 }
+
+/** `id` is a container's, or for portForward a sandbox's. */
+export type StreamingRequest =
+  | {
+      readonly type: 'exec' | 'attach'
+      readonly id: string
+      readonly command: readonly string[]
+      readonly stdin: boolean
+      readonly stdout: boolean
+      readonly stderr: boolean
+      readonly tty: boolean
+    }
+  | { readonly type: 'portForward'; readonly id: string; readonly ports: readonly number[] }

@@ -1,4 +1,5 @@
 /** The kubelet's HTTPS listener, with a serving certificate that follows its files. */
+
 import { readFileSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import { CodedError, messageOf } from '../../../base/errors.js'
@@ -6,6 +7,7 @@ import { createHeaderCompression } from '../../../http/drivers/compression.js'
 import { httpListener } from '../../../http/drivers/http.js'
 import type { KubeletServerConfig } from '../config.js'
 import type { Listen } from '../server.js'
+import { upgrade } from './runtime-upgrade.js'
 
 interface KeyPair {
   readonly certificate: string
@@ -31,7 +33,7 @@ export const listen: Listen = (config, context, serve) => {
     clientCa,
     ...current,
     renewedCertificate,
-    serve: (incoming) => serve(incoming, createHeaderCompression),
+    serve: (incoming) => serve(incoming, { compression: createHeaderCompression, upgrade }),
   })
 }
 
