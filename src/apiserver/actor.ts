@@ -126,18 +126,24 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const leave = (): void => {
       isLeaving = true
     }
-    return instance(pipeline, { terminate, inspect: () => ({ ...address }), casts: { leave } })
+    return instance(pipeline, resources.withdraw, { terminate, inspect: () => ({ ...address }), casts: { leave } })
   },
 }
 
 function instance(
   pipeline: Pipeline,
+  withdraw: () => Promise<void>,
   more: Pick<Instance<ApiServerProtocol>, 'terminate' | 'inspect' | 'casts'>,
 ): Instance<ApiServerProtocol> {
   return {
     ...more,
     calls: {
       request: (request, received) => answerCall(pipeline, request, received),
+      withdraw: () =>
+        withdraw().then(
+          () => true,
+          () => false,
+        ),
     },
     streams: {
       open: (request, stream, received) => answerStream(pipeline, request, stream, received),

@@ -38,6 +38,8 @@ export interface ApiServerProtocol extends Protocol {
   calls: {
     /** A request with a whole answer. HTTP errors are responses. Fails with 'ResponseTooLarge' if it does not fit a message: use `open`. */
     request: { params: ApiRequest; result: ApiResponse }
+    /** Takes the server out of the endpoints of default/kubernetes before its host stops. False if the store refused. */
+    withdraw: { params: Record<never, never>; result: boolean }
   }
   casts: {
     /** The server is to be stopped soon: /readyz says so from now on, and everything else is served as before. */
@@ -135,6 +137,8 @@ export function userOfActor(role: string, name: string): { name: string; groups:
     case 'proxy':
     case 'routes':
       return { name: 'system:kube-proxy', groups: ['system:authenticated'] }
+    case 'elector':
+      return serviceAccount('leader-election-controller')
     case 'dns':
       return serviceAccount('coredns')
     case 'addon':

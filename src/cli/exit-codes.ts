@@ -33,6 +33,7 @@ const byErrorCode: Readonly<Record<string, number>> = {
   ListenFailed: exitCodes.unavailable,
   RuntimeUnavailable: exitCodes.unavailable,
   StoreUnreachable: exitCodes.unavailable,
+  ClusterMismatch: exitCodes.unavailable,
   DataDirInUse: exitCodes.unavailable,
   DataDirUnusable: exitCodes.unavailable,
   FileUnusable: exitCodes.badFile,

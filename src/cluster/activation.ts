@@ -1,5 +1,6 @@
 /** Adds on-demand activation to the controllers of a supervision tree. See docs/internals/supervision.md. */
 
+import type { Election } from '../client/leadership.js'
 import type { WorkerSpec } from '../kernel/supervision/child-spec.js'
 import { triggersOf } from './controller-triggers.js'
 
@@ -7,7 +8,7 @@ import { triggersOf } from './controller-triggers.js'
 const activeAtStart = ['root-ca-certificate-publisher-controller', 'clusterrole-aggregation-controller']
 
 /** The controllers, those with triggers marked as on-demand, and their activator. */
-export function withActivator(controllers: readonly WorkerSpec[], apisOn: readonly string[]): WorkerSpec[] {
+export function withActivator(controllers: readonly WorkerSpec[], apisOn: readonly string[], election?: Election): WorkerSpec[] {
   const triggers = Object.fromEntries(
     controllers.flatMap(({ start: { name } }) => {
       const own = triggersOf(name, apisOn)
@@ -20,5 +21,6 @@ export function withActivator(controllers: readonly WorkerSpec[], apisOn: readon
   })
   const model = controllers.find(({ start }) => start.name in triggers)
   if (!model) return specs
-  return [...specs, { ...model, start: { role: 'controller', name: 'activator', entry: 'activator', config: { triggers } } }]
+  const config = { triggers, ...(election ? { elected: { election, names: Object.keys(triggers) } } : {}) }
+  return [...specs, { ...model, start: { role: 'controller', name: 'activator', entry: 'activator', config } }]
 }

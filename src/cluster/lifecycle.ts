@@ -1,4 +1,5 @@
 /** The order in which a cluster's parts start and stop. */
+
 import { CodedError } from '../base/errors.js'
 import { createClient } from '../client/client.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
@@ -10,6 +11,7 @@ import type { LoopbackShare } from './drivers/loopback.js'
 import { planAddresses } from './drivers/network.js'
 import { describeRuntime, type RuntimeChoice, startRuntime } from './drivers/runtime.js'
 import { createEventStream } from './event-stream.js'
+import { handOver } from './leader-election.js'
 import { watchForLoss } from './lost-store.js'
 import type { ClusterOptions, ClusterSettings } from './options.js'
 import { podNetworkConfig } from './pod-network.js'
@@ -82,10 +84,13 @@ export class Lifecycle {
     const dataDir = await openDataDir(options.dataDir)
     this.#dataDir = dataDir
     this.#progress({ step: 'directory', done: 1, of: 1 })
-    const settings = await planAddresses(this.#settings, dataDir, (share) => (this.#loopback = share))
+    const warn = (message: string): void => this.#warn(message)
+    let settings = await planAddresses(this.#settings, dataDir, (share) => (this.#loopback = share))
+    if (settings.externalEtcd)
+      settings = await (await import('./drivers/shared-etcd.js')).admitHost({ settings, options, dataDir, warn, signal })
     this.#settings = settings
     signal.throwIfAborted()
-    const prepared = await prepare(settings, options, dataDir, (message) => this.#warn(message))
+    const prepared = await prepare(settings, options, dataDir, warn)
     signal.throwIfAborted()
     this.#progress({ step: 'certificates', done: 1, of: 1 })
     const actors = await createActorSystem({
@@ -182,6 +187,7 @@ export class Lifecycle {
     this.#stopping.abort(new CodedError('Aborted', 'the cluster was stopped'))
     // A start in progress must end first, or it would create things that are never stopped.
     const started = await this.#starting?.catch(() => undefined)
+    if (started) await handOver(started.settings, started.supervisor, started.context)
     if (started) await leave(started.context, this.#settings.components?.leaveMs)
     await this.#backups?.stop()
     await this.#actors?.close()

@@ -3,6 +3,7 @@
 import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
 import { limits } from '../base/limits.js'
+import type { ElectionSettings } from '../client/leadership.js'
 import type { ComponentArguments } from './arguments/catalogue.js'
 import type { KubeletSettings } from './arguments/kubelet-settings.js'
 import type { SchedulerSettings } from './arguments/scheduler-configuration.js'
@@ -41,6 +42,15 @@ export interface ClusterOptions extends ComponentArguments, StartOptions {
    * or `backup`.
    */
   readonly store?: { readonly etcd: ExternalEtcd }
+  /**
+   * With `store`: a file with the keys that control-plane hosts share. It is written if it does not exist.
+   * See docs/guides/high-availability.md.
+   */
+  readonly pki?: string
+  /** With `store`: takes over the data of a stopped cluster whose CA or data directory is lost. Its credentials stop working. */
+  readonly takeOver?: boolean
+  /** Additional DNS names and IP addresses for the API server's certificate, such as a load balancer's. */
+  readonly tlsSans?: readonly string[]
   /** Where the cluster keeps its state. Without it the cluster is ephemeral: a temporary directory that stop() removes. */
   readonly dataDir?: string
   /** A kubeconfig file to write for this cluster, 0600. Without it only the one in the data directory is written. */
@@ -116,6 +126,9 @@ export interface ClusterSettings {
   readonly etcdPort?: number
   /** In place of the replicas, of which there is then one by name. */
   readonly externalEtcd?: ExternalEtcd
+  /** On an external etcd: this host's name in Leases, and the data directory of the host that runs the built-in nodes. */
+  readonly sharedHost?: { readonly identity: string; readonly nodeDirectory: string }
+  readonly tlsSans?: readonly string[]
   readonly serviceCidr: string
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
@@ -188,6 +201,8 @@ export interface ComponentSettings {
   readonly workers: Readonly<Record<string, number>>
   readonly scheduler: SchedulerSettings
   readonly kubelet: KubeletSettings
+  /** By upstream's component name. */
+  readonly elections?: Readonly<Record<string, ElectionSettings>>
 }
 
 /** A CA's certificate and key, PEM. */
@@ -224,6 +239,8 @@ export type ClusterErrorCode =
   | 'ListenFailed'
   /** The external etcd is unreachable or rejects the connection. */
   | 'StoreUnreachable'
+  /** The external etcd holds a cluster whose CA, nodes or settings conflict with this host's. */
+  | 'ClusterMismatch'
   /** This machine cannot run the oci runtime, and there is no other to fall back to. */
   | 'RuntimeUnavailable'
   /** The cluster did not become ready. */
@@ -278,6 +295,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     apiServers,
     ...(etcdPort === undefined ? {} : { etcdPort }),
     ...(externalEtcd ? { externalEtcd } : {}),
+    ...(options.tlsSans ? { tlsSans: options.tlsSans } : {}),
     // Without network namespaces an address must be one that this machine's loopback answers.
     serviceCidr: simulated ? '10.96.0.0/16' : '127.96.0.0/16',
     heartbeatMs: raftProfile === 'fast' ? 10 : 50,
@@ -285,7 +303,9 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
   }
 }
 
-function externalEtcdOf({ store, replicas, etcdPort, backup }: ClusterOptions): ExternalEtcd | undefined {
+function externalEtcdOf({ store, replicas, etcdPort, backup, pki, takeOver }: ClusterOptions): ExternalEtcd | undefined {
+  if (pki === '') refuse('pki', pki, 'the path of a file')
+  if (!store && (pki || takeOver)) refuse(pki ? 'pki' : 'takeOver', pki ?? takeOver, 'omitted without an external etcd (--store)')
   if (!store) return undefined
   const { endpoints, certificate, key } = store.etcd
   const isUrl = (text: string): boolean => /^https?:\/\/(\[[0-9a-fA-F:]+\]|[^/:[\]]+):\d+\/?$/.test(text)

@@ -1,5 +1,5 @@
 /** Prepares what the actors need before any of them starts: certificates, ports, socket paths and the kubeconfig. */
-
+import { parseIp } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
 import { randomSeed } from '../kernel/thread/platform.js'
 import { servingPairIn } from './drivers/argument-files.js'
@@ -62,17 +62,24 @@ export async function prepare(settings: ClusterSettings, options: ClusterOptions
   return { surroundings, runId, server, servers, kubeconfig, etcd: etcd?.access }
 }
 
-function pkiRequest({ name, host, serviceCidr }: ClusterSettings): PkiRequest {
-  const isAddress = /^[0-9.]+$|:/.test(host)
+function pkiRequest({ name, host, serviceCidr, advertiseAddress = host, tlsSans = [] }: ClusterSettings): PkiRequest {
+  const isAddress = (text: string): boolean => /^[0-9.]+$|:/.test(text)
+  const invalid = tlsSans.find((one) => !(isAddress(one) ? parseIp(one) : /^(\*\.)?[a-z0-9-]{1,63}(\.[a-z0-9-]{1,63})*$/i.test(one)))
+  if (invalid !== undefined)
+    throw new CodedError('InvalidOption', `Cannot start a cluster: the TLS SAN "${invalid}" is neither a DNS name nor an IP address`, {
+      details: { option: 'tlsSans' },
+    })
   const inCluster = ['kubernetes', 'kubernetes.default', 'kubernetes.default.svc', 'kubernetes.default.svc.cluster.local']
+  const serviceIp = serviceCidr.replace(/\.0\/.*/, '.1')
+  const given = [host, advertiseAddress, ...tlsSans]
   return {
     clusterName: name,
-    dnsNames: [...new Set(['localhost', ...inCluster, ...(isAddress ? [] : [host])])],
-    ipAddresses: [...new Set(['127.0.0.1', '::1', serviceCidr.replace(/\.0\/.*/, '.1'), ...(isAddress ? [host] : [])])],
+    dnsNames: [...new Set(['localhost', ...inCluster, ...given.filter((one) => !isAddress(one))])],
+    ipAddresses: [...new Set(['127.0.0.1', '::1', serviceIp, ...given.filter(isAddress)])],
   }
 }
 
-async function loadPki(settings: ClusterSettings, dataDir: DataDir, warn: Warn): Promise<ClusterPki> {
+export async function loadPki(settings: ClusterSettings, dataDir: DataDir, warn: Warn): Promise<ClusterPki> {
   const { components } = settings
   const pki = await keptPki(dataDir, pkiRequest(settings), warn)
   if (!components) return pki

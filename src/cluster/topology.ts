@@ -16,6 +16,7 @@
 import type { KubeletClientPki } from '../apiserver/kubelets/protocol.js'
 import type { Backoff, ChildSpec, SupervisorSpec, WorkerSpec } from '../kernel/supervision/child-spec.js'
 import { withActivator } from './activation.js'
+import { electionOf, electorOf } from './leader-election.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 import type { ClusterPki, EtcdPki, FrontProxyPki } from './pki.js'
@@ -212,19 +213,30 @@ function controlPlane(settings: ClusterSettings, around: Surroundings): ChildSpe
     .filter((name) => nodeIpam || name !== 'node-ipam-controller')
     .filter((name) => !components?.controllersOff.includes(name) && (asked.includes(name) || !optionalControllers.includes(name)))
   const { nameServer } = around
-  const shared = { rootCa: around.pki.caCertificate, ...components?.controllerSettings, ...(apisOn.length > 0 ? { apisOn } : {}) }
+  const manager = electionOf(settings, 'kube-controller-manager')
+  const directory = settings.sharedHost?.nodeDirectory ?? around.directory
+  const shared = {
+    ...manager,
+    rootCa: around.pki.caCertificate,
+    ...components?.controllerSettings,
+    ...(apisOn.length > 0 ? { apisOn } : {}),
+  }
   return [
-    ...(components?.hasScheduler === false ? [] : [worker('scheduler', 'scheduler', components?.scheduler ?? {})]),
+    ...(components?.hasScheduler === false
+      ? []
+      : [worker('scheduler', 'scheduler', { ...components?.scheduler, ...electionOf(settings, 'kube-scheduler') })]),
     ...(settings.advertiseAddress ? [worker('routes', 'routes', { podSubnet: podRangesOf(settings).clusterCidr })] : []),
     ...(nameServer ? [worker('dns', 'dns', { ip: nameServer.ip, port: nameServer.port, domain: domainOf(components) })] : []),
     ...withActivator(
       controllers.map((name) => {
         const workers = components?.workers[name]
-        const own = { ...toldToOne(name, around, components?.signing), ...(workers === undefined ? {} : { workers }) }
+        const own = { ...toldToOne(name, { ...around, directory }, components?.signing), ...(workers === undefined ? {} : { workers }) }
         return worker('controller', name, { controller: name, ...shared, ...own, ...(name === 'node-ipam-controller' ? { nodeIpam } : {}) })
       }),
       apisOn,
+      manager.election,
     ),
+    ...electorOf(settings),
   ]
 }
 

@@ -3,7 +3,7 @@
  * requests go to the API server as messages, under the actor's own Kubernetes user.
  */
 import { createClient } from '../client/client.js'
-import { createActorTransport } from '../client/transport-actor.js'
+import { type Election, whileLeading } from '../client/leadership.js'
 import type { Behaviour, Instance } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
 import { type ControllerName, loadController, loadedController } from './catalog.js'
@@ -13,6 +13,7 @@ import type { ControllerSettings } from './framework/settings.js'
 
 export interface ControllerConfig extends ControllerSettings {
   readonly controller: ControllerName
+  readonly election?: Election
 }
 
 export const controllerActor: Behaviour<ControllerProtocol, ControllerConfig, ControllerPorts> = {
@@ -26,14 +27,15 @@ export const controllerActor: Behaviour<ControllerProtocol, ControllerConfig, Co
   },
 }
 
-function begin(
-  context: Context,
-  controller: Controller,
-  settings: ControllerSettings,
-  ports: ControllerPorts,
-): Instance<ControllerProtocol> {
-  const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: controller.name })
+function begin(context: Context, controller: Controller, settings: ControllerConfig, ports: ControllerPorts): Instance<ControllerProtocol> {
   const idle = new IdleTracker(context)
-  const inspect = runController(controller, { context, client, settings, ports, idle })
-  return { inspect, calls: { idle: (_params, { signal }) => idle.isIdle(signal) } }
+  let inspect: (() => unknown) | undefined
+  whileLeading(context, settings.election, (transport) => {
+    const client = createClient({ transport, clock: context.clock, userAgent: controller.name })
+    inspect = runController(controller, { context, client, settings, ports, idle })
+  })
+  return {
+    inspect: () => inspect?.() ?? { controller: controller.name, standby: true },
+    calls: { idle: (_params, { signal }) => inspect !== undefined && idle.isIdle(signal) },
+  }
 }

@@ -4,7 +4,7 @@
  */
 
 import { createClient } from '../client/client.js'
-import { createActorTransport } from '../client/transport-actor.js'
+import { type Election, whileLeading } from '../client/leadership.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { NoProtocol } from '../kernel/protocol.js'
 import { runScheduler, type SchedulerConfig, type SchedulerPorts } from './scheduler.js'
@@ -12,11 +12,14 @@ import { runScheduler, type SchedulerConfig, type SchedulerPorts } from './sched
 export { loadDeviceSelectors } from './devices/selectors.js'
 export type { SchedulerConfig } from './scheduler.js'
 
-export const schedulerActor: Behaviour<NoProtocol, SchedulerConfig | undefined, SchedulerPorts> = {
+export const schedulerActor: Behaviour<NoProtocol, (SchedulerConfig & { readonly election?: Election }) | undefined, SchedulerPorts> = {
   role: 'scheduler',
   init(context, config, ports) {
-    const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: 'kube-scheduler' })
-    const { inspect } = runScheduler({ context, client, config: config ?? {}, ports })
-    return { inspect }
+    let inspect = (): unknown => ({ standby: true })
+    whileLeading(context, config?.election, (transport) => {
+      const client = createClient({ transport, clock: context.clock, userAgent: 'kube-scheduler' })
+      inspect = runScheduler({ context, client, config: config ?? {}, ports }).inspect
+    })
+    return { inspect: () => inspect() }
   },
 }

@@ -2,12 +2,14 @@
  * Entry to behaviour with simulated ports: what actors/ is to threads. What outlives an incarnation on a machine (a disk,
  * the containers of a node) lives here, outside the actors.
  */
+
 import { apiServerActor } from '../apiserver/actor.js'
 import { CodedError } from '../base/errors.js'
 import type { Random } from '../base/random.js'
 import { controllerActor } from '../controllers/actor.js'
 import { controllerNames, loadController } from '../controllers/catalog.js'
 import { activatorActor } from '../controllers/framework/activation/actor.js'
+import { electorActor } from '../controllers/framework/election/actor.js'
 import type { StartSpec } from '../kernel/host.js'
 import { kubeletActor } from '../node/kubelet/actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../node/kubelet/simulated.js'
@@ -69,6 +71,7 @@ export function createScenery(timeline: Timeline): Scenery {
         ciphers: createSimCiphers(timeline.random.fork(`ciphers/${++servers}`)),
       },
     }),
+    elector: () => ({ behaviour: electorActor, ports: {} }),
     activator: () => ({ behaviour: activatorActor, ports: {} }),
     scheduler: () => ({ behaviour: schedulerActor, ports: {} }),
     // Simulated volumes hold nothing that could be removed.

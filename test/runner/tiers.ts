@@ -11,6 +11,7 @@ const full = [
   'kubelet-api/hosts',
   'node/oci/',
   'node/cri/',
+  'ha/',
   'sim/scenarios',
   'sim/directed',
   'sim/explore',

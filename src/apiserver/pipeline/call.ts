@@ -1,5 +1,6 @@
 /** One request on its way through the pipeline. A class, so that what few requests need is made only when it is asked for. */
 
+import { type LeaseTerm, leaseTermHeader, parseLeaseTerm } from '../../api/meta/lease-term.js'
 import type { Timer } from '../../base/clock.js'
 import type { Incoming } from '../../http/listener.js'
 import { cacheLimits } from '../watch-cache/limits.js'
@@ -37,6 +38,11 @@ export class Call implements ApiCall {
 
   get pageBytesMax(): number | undefined {
     return this.#incoming.actor && cacheLimits.actorPageBytesMax
+  }
+
+  get fence(): LeaseTerm | undefined {
+    const token = this.#incoming.actor && this.headers[leaseTermHeader]
+    return token ? parseLeaseTerm(token) : undefined
   }
 
   get signal(): AbortSignal {

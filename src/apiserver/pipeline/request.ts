@@ -4,6 +4,7 @@
  */
 
 import type { Kind, Strategy, Subresource } from '../../api/kind.js'
+import type { LeaseTerm } from '../../api/meta/lease-term.js'
 import type { KubeObject } from '../../api/meta/object.js'
 import type { Status } from '../../api/meta/status.js'
 import type { Feed } from '../../base/feed.js'
@@ -71,6 +72,8 @@ export interface ApiCall {
   readonly waits?: Waits | undefined
   /** A page of a list ends after this many bytes, even if that is short of its limit. */
   readonly pageBytesMax?: number | undefined
+  /** Writes are stored only while this term lasts. */
+  readonly fence?: LeaseTerm | undefined
 }
 
 /** An object as it is served: with its resourceVersion. */

@@ -37,24 +37,35 @@ export interface CompactionOptions {
 export async function compactRegularly({ context, store, watchCache, everyMs = everyMsDefault }: CompactionOptions): Promise<void> {
   const { clock, signal, log } = context
   if (everyMs === 0) return
+  /** The modRevision of the mark at the last look. */
+  let seen: number | undefined
+
+  /** The mark's timestamp may come from another host's clock, so it counts only at the first look. */
+  function msUntilDue({ atMs }: Mark, modRevision: number): number {
+    if (seen === undefined) return Math.min(atMs + everyMs - clock.now(), everyMs)
+    return modRevision === seen ? 0 : everyMs
+  }
 
   /** Looks how far it is, and compacts when it is time; how long to wait then. */
   async function look(): Promise<number> {
     const { items, revision } = await store.range({ key: compactionKey }, { signal })
     const known = items[0] && read(items[0])
-    // One that is ahead of the store, or far ahead of the clock, is of another time: a backup, a clock that was set.
-    const mark = known && known.revision <= revision && known.atMs <= clock.now() + everyMs ? known : undefined
+    // A mark that is ahead of the store came from a backup.
+    const mark = known && known.revision <= revision ? known : undefined
     const compacted = mark?.compacted ?? 0
     watchCache.compacted = Math.max(watchCache.compacted, compacted)
-    const leftMs = mark ? mark.atMs + everyMs - clock.now() : 0
-    if (leftMs > 0) return Math.min(leftMs, everyMs)
+    const modRevision = items[0]?.modRevision ?? 0
+    const leftMs = mark ? msUntilDue(mark, modRevision) : 0
+    seen = modRevision
+    if (leftMs > 0) return leftMs
     const next: Mark = { compacted: mark?.revision ?? compacted, revision, atMs: clock.now() }
-    const { succeeded } = await store.txn({
-      compare: [{ key: compactionKey, target: 'modRevision', is: '=', value: items[0]?.modRevision ?? 0 }],
+    const { succeeded, revision: written } = await store.txn({
+      compare: [{ key: compactionKey, target: 'modRevision', is: '=', value: modRevision }],
       success: [{ type: 'put', key: compactionKey, value: new TextEncoder().encode(JSON.stringify(next)) }],
       failure: [],
     })
     if (!succeeded) return look()
+    seen = written
     if (next.compacted > compacted) {
       await store.compact(next.compacted)
       watchCache.compacted = next.compacted

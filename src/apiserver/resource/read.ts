@@ -9,6 +9,7 @@
  */
 
 import type { Kind } from '../../api/kind.js'
+import type { LeaseTerm } from '../../api/meta/lease-term.js'
 import { type ApiError, badRequest, expired, type GroupResource, notFound, timeout } from '../../api/meta/status.js'
 import { isPathSegmentName } from '../../api/validation/names.js'
 import type { Clock } from '../../base/clock.js'
@@ -36,6 +37,7 @@ const storePageKeysMax = 10_000
 export interface Caller {
   readonly signal: AbortSignal
   readonly pageBytesMax?: number | undefined
+  readonly fence?: LeaseTerm | undefined
 }
 
 export interface Selected {

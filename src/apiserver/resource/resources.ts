@@ -29,7 +29,7 @@ import type { Allocation } from '../allocation/allocation.js'
 import { createServiceAllocation } from '../allocation/service-allocation.js'
 import type { Authorizer } from '../authz/authorizer.js'
 import { advertisedBy, bootstrap, keepSystem, systemOf, untilStoreResponds } from '../bootstrap/bootstrap.js'
-import { attendServiceEndpoints } from '../bootstrap/service-endpoints.js'
+import { ServiceEndpoints } from '../bootstrap/service-endpoints.js'
 import { createConverter } from '../custom-resources/converter.js'
 import { serveDefinitions } from '../custom-resources/definitions.js'
 import { type CallWebhook, createWebhookClient } from '../egress/webhook-client.js'
@@ -46,6 +46,7 @@ import { createWatchCache, type WatchCache } from '../watch-cache/watch-cache.js
 import { createCommitter } from './commit.js'
 import { compactRegularly } from './compaction.js'
 import { expireEvents } from './expiry.js'
+import { withFencing } from './fencing.js'
 import { createHandler } from './handler.js'
 import { keyOf, type StorageOf } from './keys.js'
 import { ignoreNoSpace } from './no-space.js'
@@ -94,6 +95,8 @@ export interface Resources {
   start(): Promise<void>
   /** Resolves when the watch cache is filled for the first time and the bootstrap objects exist. */
   readonly synced: Promise<void>
+  /** Takes this server out of the endpoints of default/kubernetes. */
+  withdraw(): Promise<void>
 }
 
 export function createResources(options: ResourcesOptions): Resources {
@@ -170,13 +173,14 @@ export function createResources(options: ResourcesOptions): Resources {
     mutants: settings.mutants,
     watchSecondsMin: settings.watchSecondsMin,
     tokenSecondsMax: settings.tokenSecondsMax,
-    committer: createCommitter({ store, watchCache }),
+    committer: withFencing(createCommitter({ store, watchCache }), registry, watchCache, reader),
     converter,
     allocation: allocationOf(options, watchCache, serviceCidrs),
     signToken: options.signToken,
     verify: options.verify,
     gatesOn: settings.gatesOn,
   }
+  const endpoints = new ServiceEndpoints(world, advertisedBy(settings))
   let markSynced = (): void => {}
   const synced = new Promise<void>((resolve) => {
     markSynced = resolve
@@ -189,7 +193,7 @@ export function createResources(options: ResourcesOptions): Resources {
       await watchCache.filled
       const system = systemOf(world, settings, serviceCidrs)
       await untilStoreResponds(world, () => bootstrap(world, system)).catch(ignoreNoSpace)
-      if (serviceCidrs.length > 0) await untilStoreResponds(world, () => attendServiceEndpoints(world, advertisedBy(settings)))
+      if (serviceCidrs.length > 0) await untilStoreResponds(world, () => endpoints.start())
       serveDefinitions(world)
       extensions.follow(lookup)
       attendApiServices(world, { outbound: options.outbound, proxyClient: settings.proxyClient, servers: extensions })
@@ -212,7 +216,17 @@ export function createResources(options: ResourcesOptions): Resources {
     changeObject(world, place, ({ metadata }) => {
       metadata.labels = { ...metadata.labels, ...labels }
     })
-  return { handler: createHandler(world), label, lookup, stored, admission, extensions, start, synced }
+  return {
+    handler: createHandler(world),
+    label,
+    lookup,
+    stored,
+    admission,
+    extensions,
+    start,
+    synced,
+    withdraw: () => endpoints.withdraw(),
+  }
 }
 
 const encoder = new TextEncoder()

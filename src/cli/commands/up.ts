@@ -31,6 +31,9 @@ export interface UpOptions extends ComponentWords, AddonFlags {
   readonly etcdCafile?: string
   readonly etcdCertfile?: string
   readonly etcdKeyfile?: string
+  readonly pki?: string
+  readonly takeOver?: boolean
+  readonly tlsSan?: readonly string[]
   readonly dataDir?: string
   readonly ephemeral?: boolean
   readonly kubeconfig?: string
@@ -110,6 +113,9 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
     ...(options.sharedThreads ? { sharedThreads: options.sharedThreads } : {}),
     ...addonOptions(options, file),
     ...storeOptions(options),
+    ...(options.pki === undefined ? {} : { pki: options.pki }),
+    ...(options.takeOver ? { takeOver: true } : {}),
+    ...(options.tlsSan?.length ? { tlsSans: options.tlsSan } : {}),
     ...(ephemeral ? {} : { dataDir: options.dataDir ?? defaultDataDir(options.name) }),
     ...(options.kubeconfig ? { kubeconfig: options.kubeconfig } : {}),
     ...(options.chaos ? { chaos: true } : {}),

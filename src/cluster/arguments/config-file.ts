@@ -23,6 +23,8 @@ const readers = {
   advertiseAddress: asText,
   port: asInteger,
   apiServers: asInteger,
+  pki: asText,
+  tlsSans: asTexts,
   dataDir: asText,
   ephemeral: asBoolean,
   kubeconfig: asText,

@@ -111,8 +111,24 @@ export const ofEveryServer: readonly (readonly [string, string])[] = [
     'only the API server listens on a port; inspect other components with `troupe ps`',
     'bind-address secure-port permit-address-sharing permit-port-sharing tls-cert-file tls-private-key-file tls-cipher-suites tls-min-version tls-sni-cert-key cert-dir http2-max-streams-per-connection client-ca-file authentication-kubeconfig authentication-skip-lookup authentication-token-webhook-cache-ttl authentication-tolerate-lookup-failure authorization-always-allow-paths authorization-kubeconfig authorization-webhook-cache-authorized-ttl authorization-webhook-cache-unauthorized-ttl requestheader-allowed-names requestheader-client-ca-file requestheader-extra-headers-prefix requestheader-group-headers requestheader-uid-headers requestheader-username-headers disable-http2-serving',
   ],
-  [
-    'there is no leader election: one instance runs, and its supervisor restarts it',
-    'leader-elect-lease-duration leader-elect-renew-deadline leader-elect-resource-lock leader-elect-resource-name leader-elect-resource-namespace leader-elect-retry-period leader-migration-config enable-leader-migration',
-  ],
+  ['all controllers share one Lease', 'leader-migration-config enable-leader-migration'],
 ]
+
+export const leaderElectionFlags = (lease: string) => ({
+  'leader-elect': act(
+    'boolean',
+    'true with an external etcd, or if a Lease name or time is set',
+    'Run only while this host holds the Lease.',
+  ),
+  'leader-elect-lease-duration': act('duration', '15s', 'Time without a renewal after which another host takes the Lease.'),
+  'leader-elect-renew-deadline': act('duration', '10s', 'Time without a renewal after which the leader stops.'),
+  'leader-elect-retry-period': act('duration', '2s', 'Interval between attempts to acquire or renew the Lease.'),
+  'leader-elect-resource-name': act('text', lease, 'Name of the Lease.'),
+  'leader-elect-resource-namespace': act(
+    'text',
+    'kube-system',
+    'Namespace of the Lease. The ServiceAccount kube-system/leader-election-controller needs access to Leases there.',
+  ),
+})
+
+export const leaseLock = { 'leader-elect-resource-lock': { value: 'leases', because: 'as upstream, Leases are the only kind of lock' } }

@@ -1,5 +1,16 @@
 /** kube-controller-manager's flags (1.36): here each controller is an actor of its own, and these are said to all of them. */
-import { type ActingFlag, type ArgumentsOf, act, component, ofEveryClient, ofEveryProcess, ofEveryServer, type ValuesOf } from './flag.js'
+import {
+  type ActingFlag,
+  type ArgumentsOf,
+  act,
+  component,
+  leaderElectionFlags,
+  leaseLock,
+  ofEveryClient,
+  ofEveryProcess,
+  ofEveryServer,
+  type ValuesOf,
+} from './flag.js'
 
 /** A CA's certificate and key, for all signers or for one. */
 const signingFiles = <N extends string>(name: N, whose: string) =>
@@ -103,6 +114,7 @@ export const kubeControllerManager = component(
     ),
     'disable-force-detach-on-timeout': act('boolean', 'false', 'Do not force volumes off an unhealthy node after 6 minutes.'),
     'max-endpoints-per-slice': act('integer', '100', 'Maximum endpoints per EndpointSlice.', { min: 1, max: 1000 }),
+    ...leaderElectionFlags('kube-controller-manager'),
     'allocate-node-cidrs': act('boolean', 'true on the oci runtime', 'Give a pod range to each Node that has none.'),
     'cluster-cidr': act('text', '10.244.0.0/16', 'IPv4 range for Pod IPs.'),
     'node-cidr-mask-size': act('integer', '24', "Prefix length of each node's pod range.", { min: 16, max: 28 }),
@@ -114,7 +126,7 @@ export const kubeControllerManager = component(
   },
   {
     'enable-garbage-collector': { value: 'true', because: 'leave the controller out with --disable garbage-collector-controller' },
-    'leader-elect': { value: 'false', because: 'there is no leader election: one instance runs, and its supervisor restarts it' },
+    ...leaseLock,
     'use-service-account-credentials': { value: 'true', because: 'every controller has its own user' },
   },
   [

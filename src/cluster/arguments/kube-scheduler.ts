@@ -1,13 +1,24 @@
 /** kube-scheduler's flags (1.36); most of what it can be told is in its configuration file. */
-import { type ArgumentsOf, act, component, ofEveryClient, ofEveryProcess, ofEveryServer, type ValuesOf } from './flag.js'
+import {
+  type ArgumentsOf,
+  act,
+  component,
+  leaderElectionFlags,
+  leaseLock,
+  ofEveryClient,
+  ofEveryProcess,
+  ofEveryServer,
+  type ValuesOf,
+} from './flag.js'
 
 export const kubeScheduler = component(
   'kube-scheduler',
   {
     config: act('file', '', 'Path to a KubeSchedulerConfiguration (v1) with profiles, plugin arguments and extenders.'),
     'feature-gates': act('map', '', 'Feature gates, as name=true|false pairs. See the list below.'),
+    ...leaderElectionFlags('kube-scheduler'),
   },
-  { 'leader-elect': { value: 'false', because: 'a cluster runs one scheduler, which the supervisor restarts' } },
+  leaseLock,
   [
     ...ofEveryProcess,
     ...ofEveryClient,

@@ -1,5 +1,7 @@
 /** Reads a kubescheduler.config.k8s.io/v1 KubeSchedulerConfiguration. A field that the scheduler cannot honour is an error. */
+import type { ElectionSettings } from '../../client/leadership.js'
 import { asFields, asText, type Fields, Place, type ReadFile, readDocument } from './document.js'
+import { readLeaderElection } from './leader-election.js'
 import { readExtenders } from './scheduler-extenders.js'
 import { integer, list, object, oneOf, type Reader, requiresName, unsupported } from './scheduler-fields.js'
 import { readPluginConfig } from './scheduler-plugin-args.js'
@@ -46,18 +48,17 @@ export function readSchedulerConfiguration(
   plugins: readonly string[],
   read?: ReadFile,
   gatesOn: readonly string[] = [],
-): SchedulerSettings {
+): SchedulerSettings & { readonly leaderElection?: ElectionSettings } {
   const header = { apiVersions: ['kubescheduler.config.k8s.io/v1'], kind: 'KubeSchedulerConfiguration' }
   const { apiVersion: _version, kind: _kind, ...fields } = readDocument(file, text, header)
   const place = new Place(file)
   const {
-    leaderElection,
     clientConnection = {},
     profiles = [],
     extenders,
-    ...numbers
+    ...rest
   } = object({
-    leaderElection: asFields,
+    leaderElection: readLeaderElection,
     clientConnection: asFields,
     parallelism: unsupported('the scheduler runs on one thread'),
     percentageOfNodesToScore: integer(0, 100),
@@ -66,14 +67,13 @@ export function readSchedulerConfiguration(
     profiles: list(profileReader(plugins), ({ schedulerName }) => schedulerName),
     extenders: (value, at) => readExtenders(value, at, read ?? (() => at.fail('cannot read TLS files'))),
   })(fields, place)
-  if (leaderElection?.leaderElect === true) place.field('leaderElection').fail('leaderElect must be false: a cluster runs one scheduler')
   if (Object.keys(clientConnection).length > 0)
     place.field('clientConnection').fail('not supported: the scheduler reaches the API server through actor messages')
-  if (!extenders?.configs.length) return { ...numbers, ...(profiles.length > 0 ? { profiles } : {}) }
+  if (!extenders?.configs.length) return { ...rest, ...(profiles.length > 0 ? { profiles } : {}) }
   const groupGate = gatesOn.find((gate) => gate === 'GangScheduling' || gate === 'TopologyAwareWorkloadScheduling')
   if (groupGate) place.field('extenders').fail(`cannot be combined with the ${groupGate} feature gate`)
   const all = profiles.length > 0 ? profiles : [defaultProfile]
-  return { ...numbers, extenders: extenders.configs, profiles: all.map((one) => ignoring(extenders.ignoredResources, one)) }
+  return { ...rest, extenders: extenders.configs, profiles: all.map((one) => ignoring(extenders.ignoredResources, one)) }
 }
 
 function ignoring(resources: readonly string[], profile: SchedulerProfileSettings): SchedulerProfileSettings {

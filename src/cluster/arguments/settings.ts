@@ -4,6 +4,7 @@
  *
  * Read next: api-server-settings.ts, authentication-settings.ts, kubelet-settings.ts.
  */
+
 import type { ComponentSettings } from '../options.js'
 import { apiServerSettings } from './api-server-settings.js'
 import { type ComponentArguments, catalogue } from './catalogue.js'
@@ -13,6 +14,7 @@ import type { ReadFile } from './document.js'
 import { gatesOfSchedulerAlone, readFeatureGates } from './feature-gates.js'
 import { type KubeControllerManagerValues, workersOf } from './kube-controller-manager.js'
 import { kubeletSettings } from './kubelet-settings.js'
+import { electionSettings } from './leader-election.js'
 import { podRangeSettings } from './node-ipam.js'
 import { readValues, refuse } from './parse.js'
 import { servedApis } from './runtime-config.js'
@@ -70,6 +72,10 @@ export function componentSettings(
   const choice: Choice = chooseActors(given.disable ?? [], values.controllers.controllers, around.controllers)
   const signing = signingSettings(values.controllers, around.read)
   const path = values.scheduler.config
+  const { leaderElection, ...scheduler } =
+    path === undefined
+      ? {}
+      : readSchedulerConfiguration(path, around.read("kube-scheduler's --config", path), schedulerPlugins, around.read, gates.scheduler)
   const { apiServer, ...serving } = apiServerSettings(values.apiServer, around.read, around.simulated)
   return {
     ...serving,
@@ -79,12 +85,11 @@ export function componentSettings(
     controllerSettings: withGates(controllerSettings(values.controllers, around.read), gates.controllers),
     ...(signing ? { signing } : {}),
     workers: workers(values.controllers, around.controllers),
-    scheduler: withGates(
-      path === undefined
-        ? {}
-        : readSchedulerConfiguration(path, around.read("kube-scheduler's --config", path), schedulerPlugins, around.read, gates.scheduler),
-      gates.scheduler,
-    ),
+    scheduler: withGates(scheduler, gates.scheduler),
+    elections: {
+      'kube-scheduler': electionSettings('kube-scheduler', values.scheduler, leaderElection),
+      'kube-controller-manager': electionSettings('kube-controller-manager', values.controllers),
+    },
     kubelet: kubeletSettings(values.kubelet, around.read, apisOn),
   }
 }

@@ -128,13 +128,23 @@ async function lock(dir: string): Promise<void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     }
-    const [pid = '', start = ''] = (await readFile(path, 'utf8').catch(() => '')).trim().split(' ')
-    if (pid !== '' && isAlive(Number(pid), start)) throw inUse(Number(pid))
+    const holder = await lockHolder(dir)
+    if (holder !== undefined) throw inUse(holder)
     // Its owner is gone. Whoever renames it first may try again; the others find the next lock or none.
     await rename(path, `${path}.${process.pid}.stale`).catch(() => {})
     await unlink(`${path}.${process.pid}.stale`).catch(() => {})
   }
   throw inUse(Number((await readFile(path, 'utf8')).split(' ')[0]))
+}
+
+/** Whether a running process of this machine is using the directory. */
+export async function isLocked(dir: string): Promise<boolean> {
+  return (await lockHolder(dir)) !== undefined
+}
+
+async function lockHolder(dir: string): Promise<number | undefined> {
+  const [pid = '', start = ''] = (await readFile(join(dir, 'lock'), 'utf8').catch(() => '')).trim().split(' ')
+  return pid !== '' && isAlive(Number(pid), start) ? Number(pid) : undefined
 }
 
 /** Writes a file so that readers see the old or the new whole of it, 0600. */

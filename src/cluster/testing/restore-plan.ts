@@ -20,6 +20,7 @@ const isTerminal = ({ status }: Unstructured): boolean => status?.phase === 'Suc
 /** Heartbeats and the API servers' addresses describe the present, so they are never restored. */
 function isHeartbeat(key: string, saved: Snapshot): boolean {
   if (key.startsWith(prefixes.nodeLeases)) return saved.has(prefixes.nodes + key.slice(prefixes.nodeLeases.length))
+  if (/^\/registry\/leases\/kube-system\/(kube-scheduler$|kube-controller-manager$|troupe-)/.test(key)) return true
   return /^\/registry\/(leases\/kube-system\/apiserver-|(endpointslices|services\/endpoints)\/default\/kubernetes$)/.test(key)
 }
 

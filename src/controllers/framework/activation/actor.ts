@@ -5,10 +5,12 @@
  * 1. A controller lists when it starts, so it sees everything written before its activation.
  * 2. It is released only if it reported idle after listing again, and no trigger fired since it was asked.
  * 3. The supervisor receives requests in order, and an activation that follows a release starts a new thread.
- * 4. A list may hide changes, so it fires every onChange trigger. That also covers a restart of the activator.
+ * 4. A list may hide changes, so it fires every onChange trigger. That also covers a restart of the activator, and a new leader.
  */
+
 import type { Timer } from '../../../base/clock.js'
 import { type Client, createClient } from '../../../client/client.js'
+import { type Election, whileLeading } from '../../../client/leadership.js'
 import { createReflector } from '../../../client/reflector.js'
 import { type ApiObject, keyOf } from '../../../client/resources.js'
 import { createActorTransport } from '../../../client/transport-actor.js'
@@ -21,6 +23,8 @@ import { fingerprint, readsOnlyMetadata, type Trigger } from './trigger.js'
 export interface ActivatorConfig {
   /** By the name of the controller's actor. */
   readonly triggers: Readonly<Record<string, readonly Trigger[]>>
+  /** Actors that stay dormant until this host wins the election. */
+  readonly elected?: { readonly election: Election; readonly names: readonly string[] }
 }
 
 /** How often an active controller that no object holds is asked whether it is idle. */
@@ -38,6 +42,8 @@ interface Matches {
 class Demand {
   readonly name: string
   readonly matches: readonly Matches[]
+  /** This host does not lead, so the controller has no work. */
+  isStandby = false
   readonly #context: Context
   /** The last request to the supervisor was to activate. */
   #isRequested = false
@@ -68,6 +74,7 @@ class Demand {
   }
 
   async #releaseIfIdle(): Promise<void> {
+    if (this.isStandby) return this.#context.supervise?.({ type: 'release', name: this.name })
     if (this.#isAsking || this.isHeld || !this.matches.every(({ isListed }) => isListed)) return
     this.#isAsking = true
     this.#hasFired = false
@@ -125,17 +132,30 @@ function watch(context: Context, client: Client, group: readonly [Matches, ...Ma
   context.spawn(`watch ${resource.resource}`, () => reflector.run())
 }
 
+/** Returns the number of watches. */
+function watchAll(context: Context, client: Client, demands: readonly Demand[]): number {
+  const groups = new Map<string, [Matches, ...Matches[]]>()
+  for (const matches of demands.flatMap((demand) => demand.matches)) {
+    const key = JSON.stringify([matches.trigger.resource, matches.trigger.select])
+    groups.set(key, [matches, ...(groups.get(key) ?? [])])
+  }
+  for (const group of groups.values()) watch(context, client, group)
+  return groups.size
+}
+
 export const activatorActor: Behaviour<NoProtocol, ActivatorConfig> = {
   role: 'controller',
   init(context, config) {
     const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: context.self.name })
     const demands = Object.entries(config.triggers).map(([name, triggers]) => new Demand(context, name, triggers))
-    const groups = new Map<string, [Matches, ...Matches[]]>()
-    for (const matches of demands.flatMap((demand) => demand.matches)) {
-      const key = JSON.stringify([matches.trigger.resource, matches.trigger.select])
-      groups.set(key, [matches, ...(groups.get(key) ?? [])])
-    }
-    for (const group of groups.values()) watch(context, client, group)
-    return { inspect: () => ({ watches: groups.size, held: demands.filter(({ isHeld }) => isHeld).map(({ name }) => name) }) }
+    const elected = demands.filter(({ name }) => config.elected?.names.includes(name))
+    for (const demand of elected) demand.isStandby = true
+    const others = demands.filter(({ isStandby }) => !isStandby)
+    let watches = watchAll(context, client, others)
+    whileLeading(context, config.elected?.election, () => {
+      for (const demand of elected) demand.isStandby = false
+      watches += watchAll(context, client, elected)
+    })
+    return { inspect: () => ({ watches, held: demands.filter(({ isHeld }) => isHeld).map(({ name }) => name) }) }
   },
 }
