@@ -129,6 +129,8 @@ async function bundleProgram(source) {
     ...bundling,
     entryPoints: [outputOf(source)],
     outfile: target,
+    // Only cri nodes and CSI drivers need these, and every kubelet would hold their source.
+    ...(source === 'actors/kubelet.ts' ? { external: [...bundling.external, '@grpc/grpc-js', 'protobufjs'] } : {}),
     format: 'cjs',
     define: { 'import.meta.url': 'bundleUrl' },
     banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href" },

@@ -134,7 +134,7 @@ export const outside = '(/drivers/|^src/(kernel/thread|jobs|cli)/)'
 /** Every package we depend on, and the modules that know it. A new dependency starts here. */
 export const packages: Readonly<Record<string, string>> = {
   '@noble/ciphers': '^src/apiserver/encryption/secretbox[.]ts$',
-  '@grpc/grpc-js': '^src/etcd/drivers/(client|server|grpc)[.]ts$',
+  '@grpc/grpc-js': '^src/(etcd/drivers/(client|server|grpc)|node/runtime/drivers/grpc)[.]ts$',
   'dns-packet': '^src/node/dns/drivers/wire[.]ts$',
   comlink: '^src/kernel/thread/control[.]ts$',
   piscina: '^src/kernel/thread/pool[.]ts$',
@@ -146,7 +146,7 @@ export const packages: Readonly<Record<string, string>> = {
   jose: '^src/apiserver/drivers/crypto[.]ts$',
   commander: '^src/cli/(main|program/[^/]+)[.]ts$',
   '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',
-  protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec)[.]ts$',
+  protobufjs: '^src/(api/(codec/protobuf|openapi/gnostic)[^/]*|etcd/codec|node/runtime/drivers/grpc)[.]ts$',
   'tar-stream': '^src/images/drivers/tar[.]ts$',
   fzstd: '^src/images/drivers/tar[.]ts$',
   httpxy: '^src/addons/ingress/drivers/proxy[.]ts$',

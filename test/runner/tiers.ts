@@ -40,6 +40,7 @@ const full = [
   'node/network/data-plane',
   'node/network/one-loopback-address',
   'node/dns/no-route',
+  'node/runtime/contract',
   'node/runtime/process',
   'node/runtime/agnhost',
   'node/runtime/cgroups',

@@ -21,18 +21,20 @@ export interface RegistryOptions {
   /** Pushed under their official names, so that `env` makes `nginx:1.27` pull from here. */
   images?: readonly TestImage[]
   basicAuth?: boolean
+  /** Where it listens. Test hosts reach it at their bridge's address. */
+  address?: string
   /** The `auth` section of the registry's configuration, and the Authorization header for pushes. */
   auth?: { config: object; authorization: string }
 }
 
-export async function startRegistry({ images = [], basicAuth = false, auth }: RegistryOptions = {}) {
+export async function startRegistry({ images = [], basicAuth = false, address = '127.0.0.1', auth }: RegistryOptions = {}) {
   const dir = mkdtempSync(join(tmpdir(), 'troupe-registry-'))
   const authorization = auth?.authorization ?? `Basic ${btoa(`${registryAccount.username}:${registryAccount.password}`)}`
   const config = {
     version: '0.1',
     log: { accesslog: { disabled: true } },
     storage: { filesystem: { rootdirectory: dir } },
-    http: { addr: '127.0.0.1:0' },
+    http: { addr: `${address}:0` },
     auth: basicAuth ? { htpasswd: { realm: 'test', path: join(dir, 'htpasswd') } } : auth?.config,
   }
   writeFileSync(join(dir, 'htpasswd'), htpasswd)

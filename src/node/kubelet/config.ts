@@ -5,10 +5,10 @@ import type { KubeletMutant } from './mutants.js'
 export interface KubeletConfig {
   /** The node's name. */
   readonly node: string
-  readonly runtime: 'oci' | 'process' | 'sim'
+  readonly runtime: 'cri' | 'oci' | 'process' | 'sim'
   /** Absolute path for this node's volumes and logs; its parent must exist. */
   readonly directory: string
-  /** Of the runtime server; runtime 'process' only. */
+  /** Path of the runtime's unix socket. Not for 'sim'. */
   readonly socket?: string
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
@@ -55,6 +55,9 @@ export interface KubeletServerConfig {
   readonly certificateFile: string
   readonly keyFile: string
 }
+
+/** Whether pods are real images in namespaces of their own. */
+export const runsContainers = ({ runtime }: KubeletConfig): boolean => runtime === 'oci' || runtime === 'cri'
 
 /** Addresses at the start of a node's range that no pod gets. */
 export const reservedAddresses = 10

@@ -3,7 +3,7 @@
 import type { Container, Pod, VolumeMount } from '../../api/types/core-v1.js'
 import { networkEnvironment } from '../network/loopback.js'
 import type { ContainerConfig, ContainerSecurity, Mount, PulledImage, RuntimeInfo, SecurityProfile } from '../runtime/runtime.js'
-import type { KubeletConfig } from './config.js'
+import { type KubeletConfig, runsContainers } from './config.js'
 import { ConfigError, type EnvironmentSources, environmentOf, expand } from './environment.js'
 import { oomScoreAdjust } from './oom-score.js'
 import { hasFeature } from './pod-fields.js'
@@ -41,7 +41,7 @@ export async function containerConfig(state: PodState, container: Container, par
   checkNonRoot(pod, container, security, parts.image.user)
   const declared = await environmentOf(container, parts.sources)
   const given = new Set(declared.map(({ name }) => name))
-  const implicit = parts.config.runtime === 'oci' ? [] : networkEnvironment(parts.sources.podIp)
+  const implicit = runsContainers(parts.config) ? [] : networkEnvironment(parts.sources.podIp)
   const env = [...declared, ...implicit.filter(({ name }) => !given.has(name))]
   const values = new Map(env.map(({ name, value }) => [name, value]))
   return {

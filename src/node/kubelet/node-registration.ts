@@ -116,7 +116,8 @@ async function inspectRuntime(runtime: Runtime): Promise<{ info?: RuntimeInfo; i
     const info = await runtime.info()
     const images = info.features?.images === true ? await runtime.listImages?.().catch(() => undefined) : undefined
     const largestFirst = images?.map(({ names, sizeBytes }) => ({ names: [...names], sizeBytes })).sort((a, b) => b.sizeBytes - a.sizeBytes)
-    return { info, images: largestFirst?.slice(0, maxImages) }
+    const problem = info.networkProblem ? { problem: `container runtime network not ready: ${info.networkProblem}` } : {}
+    return { info, images: largestFirst?.slice(0, maxImages), ...problem }
   } catch (error) {
     return { problem: `container runtime is down: ${messageOf(error)}` }
   }

@@ -136,7 +136,7 @@ function runtimeFeatures(info: RuntimeInfo): Pick<NodeStatus, 'features' | 'runt
     userNamespaces: hasFeature(info, 'userNamespaces'),
   }
   return {
-    features: { supplementalGroupsPolicy: hasFeature(info, 'users') },
+    features: { supplementalGroupsPolicy: info.strictGroups ?? hasFeature(info, 'users') },
     runtimeHandlers: ['', ...(info.handlers ?? [])].map((name) => ({ name, features })),
   }
 }

@@ -5,6 +5,7 @@ import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { clusterTrustBundles, configMaps, endpoints, persistentVolumeClaims, persistentVolumes, secrets } from '../../client/resources.js'
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
+import { runsContainers } from './config.js'
 import { containerConfig } from './container-config.js'
 import { ConfigError, type EnvironmentSources } from './environment.js'
 import { ensureImage } from './image-pull.js'
@@ -109,7 +110,7 @@ async function placeVolume(
   if (content.type === 'image') return { hostPath: '', readOnly: true, image: { name: content.image, pullPolicy: content.pullPolicy } }
   const directory = `${podDirectory(parts, state)}/volumes/${name}`
   if (content.type === 'files') {
-    const mountPoints = parts.config.runtime === 'oci' ? nestedMountPoints(state.pod, name) : []
+    const mountPoints = runsContainers(parts.config) ? nestedMountPoints(state.pod, name) : []
     return { hostPath: await parts.volumes.setUp(directory, { ...content, mountPoints }), generated: true, readOnly: true, managed: true }
   }
   const hostPath = await parts.volumes.setUp(directory, content)
@@ -224,7 +225,7 @@ async function runContainer(
 function checkFields({ config, recorder }: KubeletParts, state: PodState, name: string, info: RuntimeInfo): string {
   const own = unsupportedFields(state.pod, info, name)
   for (const message of describeUnsupported(own)) recorder.event(containerReference(state, name), 'Warning', 'UnsupportedField', message)
-  if (config.runtime !== 'oci') return ''
+  if (!runsContainers(config)) return ''
   return describeUnsupported([...unsupportedFields(state.pod, info), ...own].filter(({ security }) => security)).join('; ')
 }
 

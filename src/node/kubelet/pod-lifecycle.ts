@@ -173,8 +173,12 @@ function applyLoss(state: PodState, now: number, actions: PodAction[]): void {
     message: 'Pod sandbox changed, it will be killed and re-created.',
   })
   state.sandboxAttempt++
+  repeatInitContainers(state)
+}
+
+/** A new sandbox begins with the init containers again. */
+export function repeatInitContainers(state: PodState): void {
   if (isComplete(state)) return
-  // A new sandbox begins with the init containers again.
   state.initialized = !state.containers.some(({ role }) => role === 'init' || role === 'sidecar')
   for (const record of state.containers)
     if ((record.role === 'init' || record.role === 'sidecar') && record.exit) {

@@ -110,6 +110,8 @@ export interface PodState {
   maxRestartDelayMs?: number | undefined
   /** Whether the runtime supports recursive read-only mounts. */
   recursiveReadOnly?: boolean
+  /** The runtime's name in container ids, as in containerd://<id>. Default 'troupe'. */
+  runtimeScheme?: string
   /** The pod was evicted because of node pressure, which is reported as the DisruptionTarget condition. */
   disrupted?: boolean
   /** All init containers are done; not taken back while the sandbox lives. */

@@ -15,11 +15,11 @@ import type { KubeletParts } from './parts.js'
 import { cleanUp, type PodGround, removeTraces, setUpVolumes, startContainer, stopContainer } from './pod-actions.js'
 import { adopt } from './pod-adoption.js'
 import { hasFeature } from './pod-fields.js'
-import { advance } from './pod-lifecycle.js'
+import { advance, repeatInitContainers } from './pod-lifecycle.js'
 import { createPodProbes } from './pod-probes.js'
 import { containerReference, newPodState, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
 import { resizeContainer, resizeSandbox } from './resize-actions.js'
-import { runSandbox } from './sandbox.js'
+import { completeSandbox, runSandbox } from './sandbox.js'
 import { podStatus } from './status.js'
 import { createStatusSync } from './status-sync.js'
 
@@ -56,7 +56,16 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
   const state = newPodState(pod, clock.now())
   state.maxRestartDelayMs = parts.config.maxRestartDelayMs
   state.recursiveReadOnly = hasFeature(info, 'recursiveReadOnlyMounts')
+  if (parts.config.runtime === 'cri') state.runtimeScheme = info.name
   adopt(state, found, parts.addresses)
+  // The sandbox died while no kubelet was running, as in a reboot.
+  if (
+    state.sandbox === 'none' &&
+    !state.terminal &&
+    !pod.metadata.deletionTimestamp &&
+    found.sandboxes.some(({ config }) => config.uid === pod.metadata.uid)
+  )
+    repeatInitContainers(state)
   const ground: PodGround = {
     places: new Map(),
     arrivedAt: clock.monotonic(),
@@ -225,7 +234,10 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
     dispatch({ type: 'container-exited', id: container.id, exit: { ...exit, containerId: container.id } })
   }
 
-  if (state.sandbox === 'ready' && state.ip && !state.terminal) parts.hostPorts.open(pod, state.ip)
+  if (state.sandbox === 'ready' && state.ip && !state.terminal)
+    completeSandbox(parts, state, state.ip).catch((error: unknown) =>
+      context.log.warn('hosts file not written', { error: messageOf(error) }),
+    )
   return {
     uid: pod.metadata.uid ?? '',
     state,

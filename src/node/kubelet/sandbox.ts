@@ -6,12 +6,13 @@ import { hostsFile, podHostname } from '../network/loopback.js'
 import { clusterSearches, formatResolvConf, parseResolvConf, podResolving, wantsClusterDns } from '../network/resolv-conf.js'
 import type { NamespaceModes, RuntimeInfo, SandboxConfig } from '../runtime/runtime.js'
 import { portMappings, sysctlName } from './admission.js'
+import { runsContainers } from './config.js'
 import { containerLabels } from './container-config.js'
 import type { KubeletParts } from './parts.js'
-import { podDirectory } from './pod-actions.js'
+import { logDirectory, podDirectory } from './pod-actions.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
 import { needsPodGroup, sandboxResources } from './pod-resources.js'
-import { type PodState, podReference } from './pod-state.js'
+import { containerSpec, type PodState, podReference } from './pod-state.js'
 import { allocatedPod } from './resize.js'
 
 const runtimeClasses = resourceType<RuntimeClass>('node.k8s.io/v1', 'runtimeclasses', 'RuntimeClass', false)
@@ -23,9 +24,11 @@ export async function runSandbox(parts: KubeletParts, state: PodState, attempt: 
   const { config } = parts
   const info = await parts.runtimeInfo()
   const hostNetwork = pod.spec?.hostNetwork ?? false
-  const ip = hostNetwork ? parts.nodeIp : (state.ip ?? parts.addresses.allocate())
+  if (info.networkProblem && !hostNetwork) throw new Error(`network is not ready: ${info.networkProblem}`)
+  const usesPool = !hostNetwork && !parts.runtime.sandboxAddress
+  const ip = usesPool ? (state.ip ?? parts.addresses.allocate()) : hostNetwork ? parts.nodeIp : ''
   if (ip === undefined) throw new Error(`no IP addresses available in range set: ${config.podCidr}`)
-  if (!hostNetwork) parts.addresses.take(ip)
+  if (usesPool) parts.addresses.take(ip)
   const directory = podDirectory(parts, state)
   const { sysctls } = pod.spec?.securityContext ?? {}
   try {
@@ -43,17 +46,36 @@ export async function runSandbox(parts: KubeletParts, state: PodState, attempt: 
       ...(await runtimeHandler(parts, pod, info)),
       ...(sysctls ? { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])) } : {}),
       ...(needsPodGroup(pod) ? { resources: sandboxResources(allocatedPod(state)) } : {}),
+      ...(config.runtime === 'cri' ? criFields(parts, state) : {}),
       namespaces: namespaceModes(pod, info),
       portMappings: portMappings(pod),
       labels: containerLabels(pod, 'POD'),
     })
     for (const message of describeUnsupported(unsupportedFields(pod, info)))
       parts.recorder.event(podReference(pod), 'Warning', 'UnsupportedField', message)
-    parts.hostPorts.open(pod, ip)
-    return { id, ip }
+    const assigned = (await parts.runtime.sandboxAddress?.(id)) ?? ip
+    await completeSandbox(parts, state, assigned)
+    return { id, ip: assigned }
   } catch (error) {
-    if (!hostNetwork && state.ip !== ip) parts.addresses.release(ip)
+    if (usesPool && state.ip !== ip) parts.addresses.release(ip)
     throw error
+  }
+}
+
+/** The steps that need the pod's address. They are repeated for an adopted sandbox, whose kubelet may have died before them. */
+export async function completeSandbox(parts: KubeletParts, state: PodState, ip: string): Promise<void> {
+  if (!parts.runtime.sandboxAddress) return parts.hostPorts.open(state.pod, ip)
+  // CNI maps the hostPorts. The hosts file belongs to the containers once they exist.
+  if (state.containers.every(({ phase }) => phase !== 'running'))
+    await writeHosts(parts, state.pod, ip, `${podDirectory(parts, state)}/etc-hosts`)
+}
+
+function criFields(parts: KubeletParts, state: PodState): Pick<SandboxConfig, 'logDirectory' | 'privileged' | 'annotations'> {
+  const { pod, containers } = state
+  return {
+    logDirectory: logDirectory(parts, state),
+    privileged: containers.some(({ name }) => containerSpec(pod, name)?.securityContext?.privileged),
+    annotations: pod.metadata.annotations ?? {},
   }
 }
 
@@ -66,7 +88,7 @@ function namespaceModes({ spec }: Pod, info: RuntimeInfo): NamespaceModes {
   }
 }
 
-/** A RuntimeClass usually asks for stronger isolation, so on oci an unknown handler is an error and not just a warning. */
+/** A RuntimeClass usually asks for stronger isolation, so on oci and cri an unknown handler is an error and not just a warning. */
 async function runtimeHandler(parts: KubeletParts, pod: Pod, info: RuntimeInfo): Promise<Pick<SandboxConfig, 'runtimeHandler'>> {
   const name = pod.spec?.runtimeClassName
   if (!name || !info.features) return {}
@@ -74,7 +96,7 @@ async function runtimeHandler(parts: KubeletParts, pod: Pod, info: RuntimeInfo):
   if (found && info.handlers?.includes(found.handler)) return { runtimeHandler: found.handler }
   const cause = found ? `no runtime for "${found.handler}" is configured` : `RuntimeClass "${name}" not found`
   const message = `Cannot apply spec.runtimeClassName: ${cause}`
-  if (parts.config.runtime === 'oci') throw new Error(message)
+  if (runsContainers(parts.config)) throw new Error(message)
   parts.recorder.event(podReference(pod), 'Warning', 'UnsupportedField', message)
   return {}
 }
@@ -97,7 +119,7 @@ async function writeHosts({ config, volumes }: KubeletParts, pod: Pod, ip: strin
   } else {
     // An overridden hostname is complete: the subdomain is not appended to it.
     const named = spec?.hostnameOverride ? { ...pod, spec: { ...spec, subdomain: undefined } } : pod
-    await volumes.writeFile(file, hostsFile(named, ip, config.clusterDomain ?? defaultDomain, config.runtime === 'oci' ? '127.0.0.1' : ip))
+    await volumes.writeFile(file, hostsFile(named, ip, config.clusterDomain ?? defaultDomain, runsContainers(config) ? '127.0.0.1' : ip))
   }
   return file
 }
@@ -108,7 +130,7 @@ async function writeResolvConf(
   file: string,
 ): Promise<Pick<SandboxConfig, 'resolvConfFile' | 'names'>> {
   const { clusterDns, clusterDomain = defaultDomain, nameServer } = config
-  const cluster = { clusterDns, clusterDomain, ...(config.runtime === 'oci' && clusterDns ? { hostResolver: clusterDns } : {}) }
+  const cluster = { clusterDns, clusterDomain, ...(runsContainers(config) && clusterDns ? { hostResolver: clusterDns } : {}) }
   const resolving = podResolving(pod, parseResolvConf(await volumes.readFile('/etc/resolv.conf')), cluster)
   const hasFile = resolving.nameservers.length > 0
   if (hasFile) await volumes.writeFile(file, formatResolvConf(resolving))

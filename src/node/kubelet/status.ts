@@ -11,8 +11,7 @@ import { podTotals } from './pod-resources.js'
 import { type ContainerRecord, containerSpec, type PodState, type Termination } from './pod-state.js'
 import { allocatedPod, generationSeen, resizeConditions } from './resize.js'
 
-/** The runtime's name in container ids: troupe://<id>. */
-const runtimeScheme = 'troupe'
+const containerIdOf = ({ runtimeScheme = 'troupe' }: PodState, id: string): string => `${runtimeScheme}://${id}`
 
 /** The status of a pod at `now`; transition times are taken from `previous` where a condition has not changed. */
 export function podStatus(known: PodState, hostIp: string, now: number, previous: PodStatus): PodStatus {
@@ -69,7 +68,7 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
   return {
     name: record.name,
     state: stateOf(state, record),
-    lastState: record.last ? { terminated: terminatedState(record.last) } : {},
+    lastState: record.last ? { terminated: terminatedState(state, record.last) } : {},
     ready:
       record.role === 'init'
         ? record.exit?.code === 0
@@ -78,7 +77,7 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
     restartCount: isWaiting(record) && record.last ? Math.max(0, record.restartCount - 1) : record.restartCount,
     image: record.id ? qualifiedImage(record.image) : record.image,
     imageID: record.imageId ?? '',
-    ...(record.id ? { containerID: `${runtimeScheme}://${record.id}` } : {}),
+    ...(record.id ? { containerID: containerIdOf(state, record.id) } : {}),
     started: record.started && (record.phase === 'running' || record.phase === 'stopping'),
     ...(record.allocated?.requests && record.id ? { allocatedResources: record.allocated.requests } : {}),
     ...(record.id ? { resources: { ...(limits ? { limits } : {}), ...(requests ? { requests } : {}) } } : {}),
@@ -99,8 +98,8 @@ function containerStatus(state: PodState, record: ContainerRecord): ContainerSta
 
 function stateOf(state: PodState, record: ContainerRecord): ContainerState {
   if (record.phase === 'running' || record.phase === 'stopping') return { running: { startedAt: formatTime(record.startedAt ?? 0) } }
-  if (record.exit) return { terminated: terminatedState(record.exit) }
-  if (state.terminal && record.last) return { terminated: terminatedState(record.last) }
+  if (record.exit) return { terminated: terminatedState(state, record.exit) }
+  if (state.terminal && record.last) return { terminated: terminatedState(state, record.last) }
   if (state.terminal && state.initialized)
     return {
       terminated: {
@@ -112,19 +111,19 @@ function stateOf(state: PodState, record: ContainerRecord): ContainerState {
   if (record.waiting)
     return { waiting: { reason: record.waiting.reason, ...(record.waiting.message ? { message: record.waiting.message } : {}) } }
   // Between two runs the last one is what there is to show.
-  if (record.last && record.phase === 'starting') return { terminated: terminatedState(record.last) }
+  if (record.last && record.phase === 'starting') return { terminated: terminatedState(state, record.last) }
   const hasInit = state.containers.some(({ role }) => role === 'init' || role === 'sidecar')
   return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } }
 }
 
-function terminatedState({ code, signal, reason, message, startedAt, finishedAt, containerId }: Termination) {
+function terminatedState(state: PodState, { code, signal, reason, message, startedAt, finishedAt, containerId }: Termination) {
   return {
     exitCode: code,
     ...(signal === undefined ? {} : { signal }),
     reason,
     ...(message ? { message } : {}),
     ...(finishedAt ? { startedAt: formatTime(startedAt), finishedAt: formatTime(finishedAt) } : {}),
-    ...(containerId ? { containerID: `${runtimeScheme}://${containerId}` } : {}),
+    ...(containerId ? { containerID: containerIdOf(state, containerId) } : {}),
   }
 }
 

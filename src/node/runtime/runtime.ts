@@ -75,6 +75,10 @@ export interface RuntimeInfo {
   readonly features?: RuntimeFeatures
   /** RuntimeClass handlers that this runtime implements besides its default, such as 'crun'. */
   readonly handlers?: readonly string[]
+  /** Whether supplementalGroupsPolicy Strict works. Default: with the feature 'users'. */
+  readonly strictGroups?: boolean
+  /** Why only hostNetwork pods can start, such as a missing CNI configuration. */
+  readonly networkProblem?: string | undefined
 }
 
 /** Whose namespaces a pod's containers use (CRI NamespaceOption). For the network see SandboxConfig.hostNetwork. */
@@ -118,6 +122,12 @@ export interface SandboxConfig {
   readonly resources?: ContainerResources
   /** One of RuntimeInfo.handlers. Absent: the default. */
   readonly runtimeHandler?: string
+  /** These three are set only for the cri runtime. The directory holds every ContainerConfig.logPath. */
+  readonly logDirectory?: string
+  /** Whether the pod has a privileged container. */
+  readonly privileged?: boolean
+  /** The pod's annotations, which CNI plugins and runtime handlers may read. */
+  readonly annotations?: Readonly<Record<string, string>>
   readonly labels: Readonly<Record<string, string>>
 }
 
@@ -277,7 +287,7 @@ export interface RuntimeState {
 export type RuntimeEvent =
   /** A container changed state: started or exited. */
   | { readonly type: 'container'; readonly container: Container }
-  /** The runtime is reachable (again); list() before relying on anything. */
+  /** The runtime is reachable (again), or its network's readiness has changed; list() before relying on anything. */
   | { readonly type: 'up' }
   /** The runtime is not reachable; what ran may be gone. */
   | { readonly type: 'down'; readonly reason: string }
@@ -368,6 +378,8 @@ export interface Runtime {
   /** The images that are present, for Node.status.images. */
   listImages?(): Promise<readonly { readonly names: readonly string[]; readonly sizeBytes: number }[]>
   runSandbox(config: SandboxConfig): Promise<string>
+  /** Present where the runtime assigns pod addresses. SandboxConfig.ip is then given only for the host's network. */
+  sandboxAddress?(id: string): Promise<string>
   /**
    * Makes this directory a file system in memory that containers find when it is mounted, and nobody else; it goes with the
    * directory, or with the runtime. Once made it stays as it is. Resolves to whether this runtime can do it.

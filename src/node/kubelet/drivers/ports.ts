@@ -10,6 +10,7 @@ import type { KubeletPorts } from '../actor.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'
 import { readManifests } from './manifests.js'
 import { withPortMap } from './mapped-runtime.js'
+import { withMounts } from './mounted-volumes.js'
 import { createPodKey } from './pod-keys.js'
 import { createProber } from './prober.js'
 import { createFileVolumes } from './volumes.js'
@@ -19,16 +20,19 @@ export const kubeletPorts: KubeletPorts = {
     const runtime = await openRuntime(config, context)
     return config.portMap ? withPortMap(runtime, config.portMap) : runtime
   },
-  volumes: (config) => (config.runtime === 'sim' ? createSimulatedVolumes() : createFileVolumes()),
+  volumes({ runtime }) {
+    if (runtime === 'sim') return createSimulatedVolumes()
+    return runtime === 'cri' ? withMounts(createFileVolumes()) : createFileVolumes()
+  },
   prober({ runtime, socket = '', node, portMap }) {
     if (runtime === 'sim') return createSimulatedProber()
-    return runtime === 'process' ? createProber(loopbackDialer(portMap)) : createProber(nodeDialer(networkSocketOf(socket), node))
+    return createProber(runtime === 'oci' ? nodeDialer(networkSocketOf(socket), node) : loopbackDialer(portMap))
   },
   createPodKey,
   readManifests,
   listen: async (...parameters) => (await import('./listen.js')).listen(...parameters),
   forwarder({ runtime, socket = '', portMap }, { clock }) {
     if (runtime === 'process') return createUserspaceForwarder({ now: () => clock.monotonic(), portMap })
-    return { ...createSimulatedForwarder(), ...(runtime === 'sim' ? {} : { podNetwork: connectNetwork(networkSocketOf(socket)) }) }
+    return { ...createSimulatedForwarder(), ...(runtime === 'oci' ? { podNetwork: connectNetwork(networkSocketOf(socket)) } : {}) }
   },
 }

@@ -4,13 +4,14 @@ import type { Random } from '../../../base/random.js'
 import type { Runtime } from '../runtime.js'
 
 export interface RuntimeChoice {
-  readonly runtime: 'oci' | 'process' | 'sim'
+  readonly runtime: 'cri' | 'oci' | 'process' | 'sim'
   readonly node: string
+  readonly directory: string
   readonly socket?: string
 }
 
 export async function openRuntime(
-  { runtime, node, socket }: RuntimeChoice,
+  { runtime, node, directory, socket }: RuntimeChoice,
   { clock, random }: { readonly clock: Clock; readonly random: Random },
 ): Promise<Runtime> {
   switch (runtime) {
@@ -18,10 +19,12 @@ export async function openRuntime(
       const { createSimulatedRuntime } = await import('../simulated.js')
       return createSimulatedRuntime({ clock, random: random.fork('runtime'), node })
     }
+    case 'cri':
     case 'oci':
     case 'process': {
       if (socket === undefined)
         throw new Error(`Cannot start the kubelet of "${node}": runtime '${runtime}' needs the runtime server's socket`)
+      if (runtime === 'cri') return (await import('./cri/runtime.js')).connectCriRuntime({ socket, node, directory })
       if (runtime === 'oci') return (await import('./oci/client.js')).connectOciRuntime({ socket, node })
       const { connectRuntime } = await import('./client.js')
       return connectRuntime({ socket, node })

@@ -52,15 +52,15 @@ export interface ContainerGroup extends ControlGroups {
   remove(): void
 }
 
-const periodMicroseconds = 100_000
+export const periodMicroseconds = 100_000
 const sharesOfCpu = 1024
 const sharesMin = 2
 const sharesMax = 262_144
 
 /** pkg/kubelet/cm MilliCPUToShares and MilliCPUToQuota. */
-const sharesOf = ({ cpuRequestMillis = 0 }: ContainerResources): number =>
+export const sharesOf = ({ cpuRequestMillis = 0 }: ContainerResources): number =>
   Math.min(Math.max(Math.floor((cpuRequestMillis * sharesOfCpu) / 1000), sharesMin), sharesMax)
-const quotaOf = ({ cpuLimitMillis }: ContainerResources): number | undefined =>
+export const quotaOf = ({ cpuLimitMillis }: ContainerResources): number | undefined =>
   cpuLimitMillis === undefined ? undefined : Math.max((cpuLimitMillis * periodMicroseconds) / 1000, 1000)
 
 const versions: Readonly<Record<1 | 2, Version>> = {
@@ -134,20 +134,23 @@ function createChild({ version, places }: Hierarchy, name: string): Hierarchy {
   return { version, places: places.map((place) => ({ ...place, directory: join(place.directory, name) })) }
 }
 
+function pathIn({ places }: Hierarchy, controller: Controller, file: string): string {
+  const place = places.find((each) => each.controller === controller)
+  return place ? join(place.directory, file) : ''
+}
+
+function writeSettings(group: Hierarchy, settings: readonly Setting[]): void {
+  for (const [controller, file, value] of settings)
+    if (existsSync(pathIn(group, controller, file))) writeFileSync(pathIn(group, controller, file), String(value))
+}
+
 function createGroup(parent: Hierarchy, id: string, resources: ContainerResources): ContainerGroup {
   const own = createChild(parent, id)
   const version = versions[own.version]
   const distinct = [...new Map(own.places.map((place) => [place.directory, place])).values()]
-  const pathOf = (controller: Controller, file: string) => {
-    const place = own.places.find((each) => each.controller === controller)
-    return place ? join(place.directory, file) : ''
-  }
   const read: Counter = (controller, file, key) =>
-    Number(new RegExp(`^${key ? `${key} ` : ''}(\\d+)`, 'm').exec(readText(pathOf(controller, file)))?.[1] ?? 0)
-  const write = (settings: readonly Setting[]) => {
-    for (const [controller, file, value] of settings)
-      if (existsSync(pathOf(controller, file))) writeFileSync(pathOf(controller, file), String(value))
-  }
+    Number(new RegExp(`^${key ? `${key} ` : ''}(\\d+)`, 'm').exec(readText(pathIn(own, controller, file)))?.[1] ?? 0)
+  const write = (settings: readonly Setting[]) => writeSettings(own, settings)
   write([...version.defaults, ...version.settings(resources)])
   return {
     joining: distinct.map(({ directory }) => join(directory, version.members)),
@@ -164,6 +167,13 @@ function createGroup(parent: Hierarchy, id: string, resources: ContainerResource
       for (const { directory } of distinct) removeGroup(directory)
     },
   }
+}
+
+/** Creates or updates a group whose children another program manages. */
+export function configureParentGroup(parent: Hierarchy, name: string, resources: ContainerResources): Hierarchy {
+  const own = createChild(parent, name)
+  writeSettings(own, versions[own.version].settings(resources))
+  return own
 }
 
 /** Creates the top group of the server whose pid on the host is `owner`. Throws if the hierarchy is not writable. */

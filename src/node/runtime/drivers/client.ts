@@ -2,11 +2,11 @@
  * The Runtime port over the runtime server's socket: what a kubelet's thread holds. It reconnects by itself; while nobody
  * answers, calls fail as RuntimeDown, and 'up' tells the kubelet to look again at what is there.
  */
-import { rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { CodedError, fromWire, type WireError } from '../../../base/errors.js'
 import type { Connection, ExecOptions, Runtime, RuntimeEvent, Session, SessionOutput } from '../runtime.js'
 import { type Hello, readFrames, sendFrame } from './frames.js'
+import { removeLogs } from './log-file.js'
 import { readLogFile } from './log-reader.js'
 
 export interface RuntimeClientOptions {
@@ -64,7 +64,7 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
       return dialTcp(sandbox.config.ip, port, tls)
     },
     readLog: readLogFile,
-    removeLogs: async (directory) => rmSync(directory, { recursive: true, force: true }),
+    removeLogs,
     stats: () => call('stats', {}),
     close: () => control.close(),
   }

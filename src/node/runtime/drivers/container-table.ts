@@ -247,10 +247,10 @@ export abstract class ContainerTable<Entry extends ContainerEntry = ContainerEnt
   }
 }
 
-const messageFileOf = (entry: ContainerEntry): string => join(entry.directory, 'termination-log')
+export const messageFileOf = (entry: Pick<ContainerEntry, 'directory'>): string => join(entry.directory, 'termination-log')
 
 /** Creates the file to mount at terminationMessagePath. */
-export function createMessageFile(entry: ContainerEntry): string {
+export function createMessageFile(entry: Pick<ContainerEntry, 'directory'>): string {
   const messageFile = messageFileOf(entry)
   writeFileSync(messageFile, '')
   // Whoever the container runs as, and whatever the umask says.

@@ -7,7 +7,7 @@ import { closeSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync
 import { dirname } from 'node:path'
 
 const lineBytesMax = 16 * 1024
-const fileBytesMax = 10 * 1024 * 1024
+export const fileBytesMax = 10 * 1024 * 1024
 const filesMax = 5
 
 export interface LogFile {
@@ -29,12 +29,7 @@ export function openLogFile(path: string): LogFile {
 
   const rotate = () => {
     closeSync(file)
-    for (let i = filesMax - 1; i >= 1; i--) {
-      try {
-        if (i === filesMax - 1) rmSync(`${path}.${i}`, { force: true })
-        renameSync(i === 1 ? path : `${path}.${i - 1}`, `${path}.${i}`)
-      } catch {}
-    }
+    shiftLogFiles(path)
     file = openSync(path, 'a', 0o640)
     size = 0
   }
@@ -71,6 +66,21 @@ export function openLogFile(path: string): LogFile {
     },
     tail: () => tail.toString('utf8').split('\n').slice(-81).join('\n'),
   }
+}
+
+/** Renames the log to `.1`, `.1` to `.2` and so on, and drops the oldest. */
+export function shiftLogFiles(path: string): void {
+  for (let i = filesMax - 1; i >= 1; i--) {
+    try {
+      if (i === filesMax - 1) rmSync(`${path}.${i}`, { force: true })
+      renameSync(i === 1 ? path : `${path}.${i - 1}`, `${path}.${i}`)
+    } catch {}
+  }
+}
+
+/** Implements Runtime.removeLogs. A log's rotated files go with it. */
+export async function removeLogs(path: string): Promise<void> {
+  for (let i = 0; i < filesMax; i++) rmSync(i === 0 ? path : `${path}.${i}`, { recursive: true, force: true })
 }
 
 /** Now as RFC 3339 with nine digits; microseconds are as far as the clock goes. */

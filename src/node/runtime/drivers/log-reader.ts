@@ -38,6 +38,8 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
         () => undefined,
       )
       if (now !== undefined && now !== inode) {
+        // The writer may have added lines to the old file since it was read.
+        if (file && (await file.stat()).size > position) continue
         await file?.close()
         await openNow()
         continue

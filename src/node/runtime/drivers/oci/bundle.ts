@@ -1,13 +1,14 @@
 /** The files of one container: its OCI bundle, its writable layer, and the images and subPaths that it keeps in use. */
-import { mkdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import type { ImageStore } from '../../../../images/types.js'
 import type { Mount } from '../../runtime.js'
+import { bindPinned, runTool } from '../mount-points.js'
 import { withSubPath } from '../sub-path.js'
 import { applyOwnership, directoryBytes } from '../volume-files.js'
 import { shellWords } from './engine.js'
-import { type Host, runTool } from './host.js'
+import type { Host } from './host.js'
 import { resolveInImage } from './image-files.js'
 
 export class Bundle {
@@ -78,12 +79,8 @@ export class Bundle {
     }
   }
 
-  /** Binds a checked file into the bundle, where no container can replace it with a link before the engine mounts it. */
   async #bind(source: string): Promise<string> {
-    const target = join(this.path, `subpath-${this.#releases.length}`)
-    if (statSync(source).isDirectory()) mkdirSync(target)
-    else writeFileSync(target, '')
-    await runTool('mount', '-n', '--no-canonicalize', '--bind', source, target)
+    const target = await bindPinned(source, join(this.path, `subpath-${this.#releases.length}`))
     this.#releases.push(() => runTool('umount', '-ncl', target))
     return target
   }

@@ -1,9 +1,10 @@
 /** Prepares the runtime server's mount namespace, and records what this machine allows. */
-import { execFile, execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findTool } from '../../../../kernel/drivers/host-tools.js'
 import { type ControlGroups, createControlGroups, findHierarchy } from '../cgroups.js'
+import { type HostMount, readMounts } from '../mount-points.js'
 import { anchorGroup } from '../stragglers.js'
 import { pauseProgram } from './pause.js'
 import type { EngineName } from './probe.js'
@@ -29,19 +30,6 @@ export interface Host {
   readonly oomScoreAdj: number
   /** The mounts inherited from the host, outermost first. */
   readonly mounts: readonly HostMount[]
-}
-
-interface HostMount {
-  readonly path: string
-  readonly type: string
-  readonly flags: readonly string[]
-}
-
-/** Runs a system program. Rejects with its error output. */
-export function runTool(program: string, ...args: string[]): Promise<void> {
-  return new Promise((resolve, reject) => {
-    execFile(program, args, (error, _, stderr) => (error ? reject(new Error(stderr.trim() || error.message)) : resolve()))
-  })
 }
 
 const mount = (...args: string[]): void => void execFileSync('mount', ['-n', ...args], { stdio: 'pipe' })
@@ -92,15 +80,6 @@ function mappedIds(file: string): number {
   return readSelf(file)
     .split('\n')
     .reduce((sum, line) => sum + Number(line.trim().split(/\s+/)[2]), 0)
-}
-
-function readMounts(): HostMount[] {
-  const decode = (path: string) => path.replace(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)))
-  return readSelf('mounts')
-    .split('\n')
-    .map((line) => line.split(' '))
-    .map(([, path = '', type = '', flags = '']) => ({ path: decode(path), type, flags: flags.split(',') }))
-    .sort((a, b) => a.path.length - b.path.length)
 }
 
 /** Opens the control groups through private bind mounts, which stay writable after protectCgroups(). */

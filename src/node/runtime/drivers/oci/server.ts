@@ -3,8 +3,7 @@
  * its namespaces. It exits when its standard input ends, and the kernel then kills everything in its PID namespace.
  */
 
-import { rmSync, statSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { rmSync } from 'node:fs'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import { openImageStore } from '../../../../images/drivers/store.js'
 import type { ImageStore } from '../../../../images/types.js'
@@ -12,10 +11,11 @@ import { servePodFaults } from '../../../faults/drivers/pod-faults.js'
 import { openPodNetwork } from '../../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../../network/protocol.js'
 import type { MemoryOptions, PulledImage, PullOptions } from '../../runtime.js'
+import { mountMemory } from '../mount-points.js'
 import { serveRuntime } from '../serve.js'
 import { directoryBytes, readVolumeFile } from '../volume-files.js'
 import { OciContainers } from './containers.js'
-import { prepareHost, runTool } from './host.js'
+import { prepareHost } from './host.js'
 import { describeRuntime, hostWarnings } from './info.js'
 import type { OciSetup } from './probe.js'
 
@@ -44,6 +44,7 @@ async function main(options: OciServerOptions): Promise<void> {
     pullImage: (params) => pullImage(images, params['image'] as string, params['options'] as PullOptions | undefined),
     listImages: async () =>
       (await images.list()).map((image) => ({ names: [...image.repoDigests, ...image.repoTags], sizeBytes: image.size })),
+    // The mount exists only in this namespace. The kernel detaches it when the kubelet removes the directory.
     mountMemory: (params) => mountMemory(params['directory'] as string, params['options'] as MemoryOptions),
     readVolumeFile: ({ volume, path }) => readVolumeFile(volume as string, path as string),
     diskUsage: async (params) => ({
@@ -66,13 +67,6 @@ async function pullImage(images: ImageStore, reference: string, options: PullOpt
     if (error instanceof CodedError && ['InvalidImageName', 'ErrImageNeverPull'].includes(error.code)) throw error
     throw new CodedError('ImagePull', messageOf(error))
   }
-}
-
-/** The mount exists only in this namespace. The kernel detaches it when the kubelet removes the directory. fsGroup is applied later. */
-async function mountMemory(directory: string, { sizeBytes }: MemoryOptions): Promise<boolean> {
-  const isMounted = statSync(directory).dev !== statSync(dirname(directory)).dev
-  if (!isMounted) await runTool('mount', '-n', '-t', 'tmpfs', '-o', `mode=0777,size=${sizeBytes || '50%'}`, 'tmpfs', directory)
-  return true
 }
 
 await main(JSON.parse(process.env['TROUPE_OCI_OPTIONS'] ?? '{}') as OciServerOptions)

@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { CodedError } from '../../../../base/errors.js'
 import type { Image } from '../../../../images/types.js'
 import type { ContainerConfig, ContainerUser } from '../../runtime.js'
+import { maskedPathsOf } from '../masked-paths.js'
 import { capabilitiesOf } from './capabilities.js'
 import type { Host } from './host.js'
 import type { OciMount } from './mounts.js'
@@ -27,14 +28,6 @@ export interface OciNamespace {
   readonly type: 'mount' | 'pid' | 'network' | 'ipc' | 'uts' | 'cgroup' | 'user'
   readonly path?: string
 }
-
-/** What the kubelet hides for procMount: Default (pkg/securitycontext/util.go). */
-const maskedPaths = [
-  ...'asound acpi interrupts kcore keys latency_stats timer_list timer_stats sched_debug scsi'.split(' ').map((name) => `/proc/${name}`),
-  '/sys/firmware',
-  '/sys/devices/virtual/powercap',
-]
-const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger']
 
 interface Identity {
   readonly user: ContainerUser
@@ -92,7 +85,7 @@ export function containerSpec(
       namespaces,
       rootfsPropagation: propagations.includes('Bidirectional') ? 'rshared' : 'rslave',
       seccomp: seccompProfile(security, process.capabilities.bounding),
-      ...(security.privileged || security.procMount === 'Unmasked' ? {} : { maskedPaths, readonlyPaths }),
+      ...maskedPathsOf(security),
     },
   }
 }

@@ -1,0 +1,43 @@
+/** Protobuf messages and gRPC methods as tables, and the TypeScript types that follow from them. Enums are 'int32'. */
+
+interface Scalars {
+  string: string
+  bytes: Uint8Array
+  bool: boolean
+  int32: number
+  /** Values beyond 2^53, such as times in nanoseconds, are rounded. */
+  int64: number
+  /** map<string, string> */
+  map: Readonly<Record<string, string>>
+}
+
+export interface MessageTable {
+  readonly [field: string]: readonly [id: number, type: keyof Scalars | MessageTable, rule?: 'repeated']
+}
+
+export interface ServiceTable {
+  readonly name: string
+  readonly methods: Readonly<Record<string, readonly [request: MessageTable, response: MessageTable]>>
+}
+
+/** A decoded value. Absent fields have their defaults, and an absent message is null. */
+export type Received<T> = T extends keyof Scalars
+  ? Scalars[T]
+  : T extends MessageTable
+    ? {
+        readonly [K in keyof T]: T[K] extends readonly [number, unknown, 'repeated']
+          ? Received<T[K][1]>[]
+          : Received<T[K][1]> | (T[K][1] extends string ? never : null)
+      }
+    : never
+
+/** A value to encode. Every field is optional. */
+export type Sent<T> = T extends keyof Scalars
+  ? Scalars[T]
+  : T extends MessageTable
+    ? {
+        readonly [K in keyof T]?:
+          | (T[K] extends readonly [number, unknown, 'repeated'] ? readonly Sent<T[K][1]>[] : Sent<T[K][1]>)
+          | undefined
+      }
+    : never

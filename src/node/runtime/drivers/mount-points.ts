@@ -1,0 +1,61 @@
+/** Reads and changes the mounts of this process's mount namespace. */
+import { execFile } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import type { MemoryOptions } from '../runtime.js'
+
+export interface HostMount {
+  readonly path: string
+  readonly type: string
+  readonly flags: readonly string[]
+}
+
+/** Runs a system program. Rejects with its error output. */
+export function runTool(program: string, ...args: string[]): Promise<void> {
+  return new Promise((resolve, reject) => {
+    execFile(program, args, (error, _, stderr) => (error ? reject(new Error(stderr.trim() || error.message)) : resolve()))
+  })
+}
+
+/** Outermost first. */
+export function readMounts(): HostMount[] {
+  const decode = (path: string) => path.replace(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)))
+  return readFileSync('/proc/self/mounts', 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' '))
+    .map(([, path = '', type = '', flags = '']) => ({ path: decode(path), type, flags: flags.split(',') }))
+    .sort((a, b) => a.path.length - b.path.length)
+}
+
+/** Implements Runtime.mountMemory. fsGroup is applied later. */
+export async function mountMemory(directory: string, { sizeBytes }: MemoryOptions, mode = '0777'): Promise<boolean> {
+  const isMounted = statSync(directory).dev !== statSync(dirname(directory)).dev
+  if (!isMounted) await runTool('mount', '-n', '-t', 'tmpfs', '-o', `mode=${mode},size=${sizeBytes || '50%'}`, 'tmpfs', directory)
+  return true
+}
+
+/** Binds a file from withSubPath() at a new path, where no container can replace it with a link. */
+export async function bindPinned(source: string, target: string): Promise<string> {
+  if (statSync(source).isDirectory()) mkdirSync(target)
+  else writeFileSync(target, '')
+  await runTool('mount', '-n', '--no-canonicalize', '--bind', source, target)
+  return target
+}
+
+/** Detaches every mount below a directory. Rejects if one remains. */
+export async function unmountBelow(directory: string): Promise<void> {
+  if (!existsSync(directory)) return
+  const prefix = `${realpathSync(directory)}/`
+  const find = () => readMounts().flatMap(({ path }) => (path.startsWith(prefix) ? [path] : []))
+  // The kernel's list can skip entries while mounts change, and another call may be unmounting too.
+  for (let round = 0, found = find(); found.length > 0; round++, found = find())
+    await runTool('umount', '-ncl', ...found.reverse()).catch((error) => round < 2 || Promise.reject(error))
+}
+
+/** Removes a directory, but not the files of what is mounted in it. */
+export async function removeWithMounts(directory: string): Promise<void> {
+  await unmountBelow(directory)
+  await rm(directory, { recursive: true, force: true })
+}
