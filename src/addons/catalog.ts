@@ -1,4 +1,5 @@
 /** Every add-on, in the order in which they are listed. */
 import type { AddonDefinition } from './framework/definition.js'
+import { metricsAddon } from './metrics/definition.js'
 
-export const addonCatalog: readonly AddonDefinition[] = []
+export const addonCatalog: readonly AddonDefinition[] = [metricsAddon]

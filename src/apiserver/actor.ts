@@ -106,6 +106,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       storedBytes: () => storedBytes(context, config.replicas),
       admission: resources.admission,
       extensions: resources.extensions,
+      addonApis: config.addonApis,
       forwarding: ports.forwarding,
       kubeletClient: config.kubeletClient,
       kubeletPki: config.kubeletPki,

@@ -1,10 +1,9 @@
 /** The settings of an API server: plain data, as they travel from the supervisor to its thread. */
-
 import type { PodRoute } from '../base/pod-route.js'
 import type { KubeletClientPki } from './kubelets/protocol.js'
+import type { AddonApi } from './aggregation/protocol.js'
 import type { ApiServerMutant } from './mutants.js'
 import type { ApiServerSettings } from './protocol.js'
-
 export interface ApiServerConfig extends ApiServerSettings {
   /** Address to listen on. */
   readonly host: string
@@ -30,6 +29,7 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly nameServer?: { readonly ip: string; readonly port: number }
   /** Whether the cluster makes volumes for claims: then it has a StorageClass for them. Default false. */
   readonly providesVolumes?: boolean
+  readonly addonApis?: readonly AddonApi[]
   /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */
   readonly mutants?: readonly ApiServerMutant[]
 }

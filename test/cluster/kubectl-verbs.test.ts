@@ -51,11 +51,11 @@ t.test('kubectl on a cluster', { skip: noKubectl() }, async (t) => {
     t.match(used, { containers: [{ name: 'web' }], podRef: { namespace: 'default', uid: web.metadata.uid } })
     t.ok(used.memory.workingSetBytes > 0 && node.memory.workingSetBytes >= used.memory.workingSetBytes)
     const resources = await get('/metrics/resource')
-    t.match(resources, /^container_memory_working_set_bytes\{container="web",namespace="default",pod="web"\} [1-9]\d+$/m)
-    t.match(resources, /^container_start_time_seconds\{container="web",namespace="default",pod="web"\} \d{10}$/m)
+    t.match(resources, /^container_memory_working_set_bytes\{container="web",namespace="default",pod="web"\} [1-9]\d+ \d{13}$/m)
+    t.match(resources, /^container_start_time_seconds\{container="web",namespace="default",pod="web"\} \d{10}(\.\d+)?$/m)
     t.match(resources, /^resource_scrape_error 0$/m)
-    t.match(resources, /^pod_cpu_usage_seconds_total\{namespace="default",pod="web"\} [\d.e-]+$/m)
-    t.match(resources, /^node_memory_working_set_bytes [1-9]\d+$/m)
+    t.match(resources, /^pod_cpu_usage_seconds_total\{namespace="default",pod="web"\} [\d.e-]+ \d{13}$/m)
+    t.match(resources, /^node_memory_working_set_bytes [1-9]\d+ \d{13}$/m)
     t.match(
       await get('/metrics/cadvisor'),
       /^container_cpu_usage_seconds_total\{container="web",id="[^"]+",image="docker.io\/library\/busybox:latest",namespace="default",pod="web"\} /m,

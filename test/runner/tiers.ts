@@ -34,6 +34,8 @@ const full = [
   'docs/simulate',
   'docs/study',
   'study/',
+  'addons/autoscaling',
+  'addons/metrics',
   'node/kubelet/real-fields',
   'node/kubelet/process-pods',
   'node/network/cluster',

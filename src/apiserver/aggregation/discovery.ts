@@ -20,7 +20,7 @@ import { groupPriorityOf } from './local-services.js'
 
 /** An extension server with what it was found to serve. */
 export interface DiscoveredServer {
-  readonly server: ExtensionServer
+  readonly server: Pick<ExtensionServer, 'group' | 'version' | 'groupPriority' | 'versionPriority'>
   readonly discovery: ApiVersionDiscovery
 }
 
@@ -56,7 +56,7 @@ export async function discover({ group, version }: ExtensionServer, get: (path: 
 }
 
 /** The resources of an APIResourceList as the aggregated form has them: subresources within their own. */
-function discovered(resources: readonly ApiResource[]): unknown[] {
+export function discovered(resources: readonly ApiResource[]): unknown[] {
   const kindOf = ({ group = '', version = '', kind }: ApiResource): unknown => ({ group, version, kind })
   return resources
     .filter(({ name }) => !name.includes('/'))
@@ -107,7 +107,7 @@ export function withDiscovery(own: readonly ApiGroupDiscovery[], others: readonl
 
 interface Form<T> {
   readonly nameOf: (group: T) => string
-  readonly make: (server: ExtensionServer, versions: readonly ApiVersionDiscovery[]) => T
+  readonly make: (server: DiscoveredServer['server'], versions: readonly ApiVersionDiscovery[]) => T
   /** The group with the versions of one that others serve. */
   readonly add: (group: T, made: T) => T
 }

@@ -11,6 +11,7 @@ import type { CreateHeaderCompression } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import type { AdmissionChain } from '../admission/chain.js'
 import { unstoredAdmission } from '../admission/unstored.js'
+import { AddonApis, type AddonApisOptions } from '../aggregation/addon-apis.js'
 import type { ExtensionServers } from '../aggregation/extension-servers.js'
 import { forwardTo } from '../aggregation/proxy.js'
 import type { Audit } from '../audit/audit.js'
@@ -64,7 +65,7 @@ export interface Identity {
   readonly issuer: string
 }
 
-export interface FrontOptions extends Pick<KubeletsOptions, 'kubeletClient' | 'kubeletPki'> {
+export interface FrontOptions extends AddonApisOptions, Pick<KubeletsOptions, 'kubeletClient' | 'kubeletPki'> {
   readonly context: Context
   readonly registry: Registry
   readonly crypto: Crypto
@@ -136,12 +137,13 @@ export function createFront(options: FrontOptions): Pipeline {
   const readiness = new Readiness(context, options.synced, options.isLeaving)
   const { flowControl = flowControlDefault, requestTimeoutMs = requestTimeoutMsDefault } = options
   const flow = createFlowControl({ context, settings: flowControl, lookup, crypto, requestTimeoutMs })
+  const addons = new AddonApis(options)
   const paths = createPaths({
     configuration: options.configuration ?? {},
     flags: () => flagsInForce(kubeApiServer, options.flags ?? {}),
     clock: context.clock,
     dump: (name) => flow.dump(name),
-    discovery: createDiscovery({ ...options, protobuf, hash: crypto.sha512 }),
+    discovery: createDiscovery({ ...options, extensions: addons, protobuf, hash: crypto.sha512 }),
     openApi: createOpenApi({
       compile: options.compileOpenApi,
       registry,
@@ -176,6 +178,7 @@ export function createFront(options: FrontOptions): Pipeline {
     kubeletPort: (incoming) => kubeletPortInfo(incoming, lookup),
     ready: () => readiness.wait(),
     extensions: options.extensions,
+    addons,
     forward: (server, call) => forwardTo(server, call, { lookup, random, forwarding: options.forwarding }),
     faults: createApiFaults(context, () => lookup.revision),
     requestTimeoutMs,

@@ -16,6 +16,7 @@ import { unreachable } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
 import type { Incoming, Reply, Serve } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
+import type { AddonApis } from '../aggregation/addon-apis.js'
 import type { ExtensionServer } from '../aggregation/extension-server.js'
 import type { ForwardedCall } from '../aggregation/proxy.js'
 import type { Audit } from '../audit/audit.js'
@@ -66,6 +67,7 @@ export interface PipelineOptions {
   readonly localKubelet: (node: string) => Kubelet
   /** Servers that this one answers for. */
   readonly extensions: { at(path: string): ExtensionServer | undefined }
+  readonly addons: AddonApis
   readonly forward: (server: ExtensionServer, call: ForwardedCall) => Promise<Reply>
   /** Resolves when resources can be served; rejects with an ApiError 503 when that takes too long. */
   readonly ready: () => Promise<void> | undefined
@@ -186,6 +188,8 @@ async function handle(options: PipelineOptions, asked: Asked): Promise<Reply> {
   if (judged) await judged
   const extension = options.extensions.at(path)
   if (extension) return withHeaders(await options.forward(extension, { incoming, user, auditId: headers['audit-id'] as string }), headers)
+  const fromAddon = options.addons.serve(info, query, incoming)
+  if (fromAddon) return withHeaders(await fromAddon, headers)
   if (info.type === 'resource' && isNowhere(info, options.registry)) return finish(pageNotFound, jsonEncoding(options), asked, noWarnings)
   const target = resolve(info, incoming.method, options.registry)
   if (!target) return finish(pageNotFound, jsonEncoding(options), asked, noWarnings)

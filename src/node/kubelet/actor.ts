@@ -28,7 +28,6 @@ import { createHostPorts } from './host-ports.js'
 import { createHttpApi } from './http-api.js'
 import { enforcePodFailures, killContainers } from './injected-faults.js'
 import { mutated } from './mutants.js'
-import { nodeLogs } from './node-logs.js'
 import { keepNodeRegistered } from './node-registration.js'
 import { nodeReference } from './node-status.js'
 import { createObjectCache } from './object-cache.js'
@@ -197,18 +196,7 @@ function begin(
     await Promise.all(sandboxes.map(({ id }) => given.runtime.removeSandbox(id)))
     return {}
   }
-  const http = createHttpApi({
-    context,
-    config,
-    runtime: given.runtime,
-    pods: () => workers().flatMap(({ state }) => (state.gone ? [] : [state.pod])),
-    logs: (path) =>
-      nodeLogs(
-        parts,
-        workers().map(({ state }) => state),
-        path,
-      ),
-  })
+  const http = createHttpApi(parts, () => workers().map(({ state }) => state))
   const streamParts: StreamParts = { ...parts, find: (namespace, name) => manager?.find(namespace, name) }
   return {
     calls: {

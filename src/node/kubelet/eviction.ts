@@ -83,7 +83,7 @@ async function exceededLimit(parts: KubeletParts, state: PodState): Promise<stri
 }
 
 /** A container uses its writable layer and its logs. The pod also uses its emptyDir volumes that are on disk. */
-async function storageUsage(parts: KubeletParts, state: PodState) {
+export async function storageUsage(parts: KubeletParts, state: PodState) {
   const emptyDirs = (state.pod.spec?.volumes ?? []).filter(({ emptyDir }) => emptyDir)
   const running = state.containers.filter(({ phase }) => phase === 'running')
   const usage = await parts.runtime.diskUsage?.(

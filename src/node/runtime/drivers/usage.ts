@@ -12,7 +12,8 @@ export function containerUsage(init: number | undefined): { cpuNanoseconds: numb
   for (const pid of init === undefined ? [] : [init, ...descendants(init)]) {
     try {
       const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? []
-      cpuNanoseconds += (Number(fields[11]) + Number(fields[12])) * tickNanoseconds
+      // User and system time, of the process and of its children that have ended.
+      for (const ticks of fields.slice(11, 15)) cpuNanoseconds += Number(ticks) * tickNanoseconds
       // Shared pages are counted once per container, not once per process: resident minus shared, as a working set.
       const [, resident = '0', shared = '0'] = readFileSync(`/proc/${pid}/statm`, 'utf8').split(' ')
       memoryBytes += (Number(resident) - Number(shared)) * pageBytes

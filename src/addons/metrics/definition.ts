@@ -1,0 +1,33 @@
+/** The metrics add-on serves metrics.k8s.io, as metrics-server does. */
+import { clusterRoles } from '../../client/resources.js'
+import type { AddonDefinition } from '../framework/definition.js'
+
+export const group = 'metrics.k8s.io'
+export const version = 'v1beta1'
+const verbs = ['get', 'list']
+
+export const metricsAddon: AddonDefinition = {
+  name: 'metrics',
+  triggers: [],
+  rules: [],
+  objects: [
+    {
+      resource: clusterRoles,
+      object: {
+        apiVersion: 'rbac.authorization.k8s.io/v1',
+        kind: 'ClusterRole',
+        metadata: { name: 'troupe:aggregated-metrics-reader', labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } },
+        rules: [{ apiGroups: [group], resources: ['pods', 'nodes'], verbs }],
+      },
+    },
+  ],
+  api: {
+    group,
+    version,
+    resources: [
+      { name: 'nodes', singularName: '', namespaced: false, kind: 'NodeMetrics', verbs },
+      { name: 'pods', singularName: '', namespaced: true, kind: 'PodMetrics', verbs },
+    ],
+  },
+  config: () => ({}),
+}
