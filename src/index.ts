@@ -6,6 +6,8 @@
  * kubeConfig.loadFromString(cluster.kubeconfig)
  * ```
  */
+
+export type { ClusterLogs, CollectedLog, LogQuery, LogSearchResult } from './addons/logs/protocol.js'
 export { CodedError } from './base/errors.js'
 export type { LogRecord } from './base/log.js'
 export type { Fault, FaultType } from './chaos/catalogue.js'

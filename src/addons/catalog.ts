@@ -1,5 +1,6 @@
 /** Every add-on, in the order in which they are listed. */
 import type { AddonDefinition } from './framework/definition.js'
+import { logsAddon } from './logs/definition.js'
 import { metricsAddon } from './metrics/definition.js'
 
-export const addonCatalog: readonly AddonDefinition[] = [metricsAddon]
+export const addonCatalog: readonly AddonDefinition[] = [metricsAddon, logsAddon]

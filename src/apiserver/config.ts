@@ -1,7 +1,7 @@
 /** The settings of an API server: plain data, as they travel from the supervisor to its thread. */
 import type { PodRoute } from '../base/pod-route.js'
-import type { KubeletClientPki } from './kubelets/protocol.js'
 import type { AddonApi } from './aggregation/protocol.js'
+import type { KubeletClientPki } from './kubelets/protocol.js'
 import type { ApiServerMutant } from './mutants.js'
 import type { ApiServerSettings } from './protocol.js'
 export interface ApiServerConfig extends ApiServerSettings {

@@ -2,7 +2,7 @@
 import { type IncomingMessage, request } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { CodedError, fromWire, messageOf, type WireError } from '../base/errors.js'
-import type { CallOptions, Checkpoint, Cluster, NodeOptions, TokenOptions } from '../index.js'
+import type { CallOptions, Checkpoint, Cluster, LogQuery, NodeOptions, TokenOptions } from '../index.js'
 import { dashboardControls } from './dashboard-control.js'
 
 /** Each holds a copy of all objects. */
@@ -33,6 +33,7 @@ function controlsOf(cluster: Cluster) {
     'token-create': (options: TokenOptions) => cluster.tokens.create(options),
     'token-list': (options: CallOptions) => cluster.tokens.list(options),
     'token-delete': ({ name, ...options }: Named) => cluster.tokens.delete(name, options),
+    search: (query: LogQuery) => cluster.logs.search(query),
     'node-list': () => cluster.nodes.list(),
     'node-add': (options: NodeOptions) => cluster.nodes.add(options),
     'node-stop': ({ name, ...options }: Named) => cluster.nodes.stop(name, options),

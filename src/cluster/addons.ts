@@ -8,8 +8,8 @@ import { messageOf } from '../base/errors.js'
 import { createBackoff } from '../client/backoff.js'
 import { createClient } from '../client/client.js'
 import type { Transport } from '../client/transport.js'
-import type { Context } from '../kernel/context.js'
 import type { SupervisorSpec, WorkerSpec } from '../kernel/supervision/child-spec.js'
+import { forwardActorLogs, type LogsHost } from './collected-logs.js'
 import type { ClusterOptions, ClusterSettings } from './options.js'
 import { mapWorkers, workersOf } from './placement.js'
 import { type Surroundings, supervisor, worker } from './topology.js'
@@ -48,10 +48,11 @@ const withEntry = (entry: string, spec: WorkerSpec): WorkerSpec => ({ ...spec, s
  * webhook whose pod has not started yet must not stop the cluster from starting.
  */
 export async function installAddons(
-  { context, transport }: { readonly context: Context; readonly transport: Transport },
+  host: LogsHost & { readonly transport: Transport },
   options: ClusterOptions,
   signal: AbortSignal,
 ): Promise<void> {
+  const { context, transport } = host
   const client = createClient({ transport, clock: context.clock, userAgent: 'troupe' })
   const enabled = selectAddons(addonCatalog, options).map(({ definition }) => definition.name)
   const backoff = createBackoff(context.random, { firstMs: 500, maxMs: 30_000 })
@@ -62,4 +63,5 @@ export async function installAddons(
       sleep(context.clock, backoff.next(), signal).then(attempt, () => {})
     })
   await attempt()
+  if (enabled.includes('logs')) void forwardActorLogs(host, signal)
 }

@@ -11,6 +11,7 @@ import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
 import { addJoin } from './join.js'
+import { addSearch } from './search.js'
 import { addSim } from './sim.js'
 import { addStore } from './store.js'
 import { addStudy } from './study.js'
@@ -34,6 +35,7 @@ export function buildProgram(run: Run): Command {
   addUp(program, run)
   addInspect(program, run)
   addDashboard(program, run)
+  addSearch(program, run)
   addControl(program, run)
   addJoin(program, run)
   addImage(program, run)

@@ -14,7 +14,7 @@ const pauseMs = 1
 export async function settle({ clock }: Connection, supervisor: Supervisor, keyspace: Keyspace, signal: AbortSignal): Promise<number> {
   const all = supervisor.names()
   const names = [
-    ...all.filter((name) => !/^(store-|kubelet-|proxy-|dns$)/.test(name)),
+    ...all.filter((name) => !/^(store-|kubelet-|proxy-|dns$|logs-addon$)/.test(name)),
     ...all.filter((name) => name.startsWith('kubelet-')).slice(-kubeletsMax),
   ]
   // The request passes through the actor's event loop, so a thread that is busy or waiting for a CPU does not look idle.

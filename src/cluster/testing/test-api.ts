@@ -60,6 +60,12 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     // Queued, so that the roles admin, edit and view have their rules by then.
     kubeconfigFor: (identity, options = {}) =>
       connection.exclusive('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),
+    logs: {
+      search: ({ signal, timeoutMs, ...query } = {}) =>
+        connection.call('search the logs', { signal, timeoutMs }, async (own) =>
+          (await import('../collected-logs.js')).searchLogs(cluster, query, own),
+        ),
+    },
     webhooks: createWebhooks(connection, cluster.surroundings, apply),
     diagnostics: () => describeCluster(connection, () => describeActors(supervisor)),
   }

@@ -1,5 +1,6 @@
 /** The part of the Cluster interface that is made for tests; see docs/guides/embed.md. */
 
+import type { ClusterLogs } from '../../addons/logs/protocol.js'
 import type { Node, Taint } from '../../api/types/core-v1.js'
 import type { ClusterTokens } from '../token-types.js'
 import type { ApplyOptions, DeleteManifestOptions } from './apply.js'
@@ -31,6 +32,8 @@ export interface TestApi {
   readonly clock: ClusterClock
   readonly nodes: ClusterNodes
   readonly tokens: ClusterTokens
+  /** The pod and actor logs that the logs add-on has collected. */
+  readonly logs: ClusterLogs
   /** A kubeconfig, as text, that authenticates as a user or ServiceAccount. It grants no permissions. */
   kubeconfigFor(identity: Identity, options?: CallOptions): Promise<string>
   readonly webhooks: ClusterWebhooks

@@ -56,7 +56,7 @@ export async function statsSummary(parts: KubeletParts, node: NodeUsage): Promis
   const disk = (usedBytes: number) => ({ time, availableBytes, capacityBytes, usedBytes })
   const cpuAndMemory = ({ cpuNanoseconds, nanoCores, memoryBytes }: Usage, availableMemory?: number) => ({
     cpu: { time, usageNanoCores: nanoCores, usageCoreNanoSeconds: cpuNanoseconds },
-    memory: { time, availableBytes: availableMemory, usageBytes: memoryBytes, workingSetBytes: memoryBytes },
+    memory: { time, availableBytes: availableMemory, usageBytes: memoryBytes, workingSetBytes: memoryBytes, rssBytes: memoryBytes },
   })
   const podStats = async (pod: PodUsage) => {
     const { metadata, status } = pod.state.pod

@@ -3,7 +3,9 @@ import { type FileHandle, open, stat } from 'node:fs/promises'
 import type { Runtime } from '../runtime.js'
 
 const chunkBytes = 64 * 1024
-const pollMs = 50
+/** A quiet log is polled less and less often, because the logs add-on follows every container. */
+const pollMsMin = 50
+const pollMsMax = 500
 
 /** See Runtime.readLog. A file that is not there yet is waited for by a follower and is empty to others. */
 export const readLogFile: Runtime['readLog'] = async function* (path, { follow, tailLines, finished, signal }) {
@@ -24,19 +26,22 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
     // Without `follow`, lines written during the read are left out: a tail of one line is one line.
     const end = follow ? Number.POSITIVE_INFINITY : size
     const buffer = Buffer.alloc(chunkBytes)
+    let pollMs = pollMsMin
     while (!signal.aborted) {
       const over = finished()
-      let read = 0
-      while (file && (read = (await file.read(buffer, 0, Math.min(chunkBytes, end - position), position)).bytesRead) > 0) {
-        position += read
-        yield new Uint8Array(buffer.subarray(0, read))
-        if (signal.aborted) return
-      }
-      if (!follow) return
+      // Before the read, so that a rotated file is read to its end.
       const now = await stat(path).then(
         (found) => found.ino,
         () => undefined,
       )
+      let read = 0
+      while (file && (read = (await file.read(buffer, 0, Math.min(chunkBytes, end - position), position)).bytesRead) > 0) {
+        position += read
+        pollMs = pollMsMin
+        yield new Uint8Array(buffer.subarray(0, read))
+        if (signal.aborted) return
+      }
+      if (!follow) return
       if (now !== undefined && now !== inode) {
         // The writer may have added lines to the old file since it was read.
         if (file && (await file.stat()).size > position) continue
@@ -46,6 +51,7 @@ export const readLogFile: Runtime['readLog'] = async function* (path, { follow, 
       }
       if (over) return
       await new Promise((resolve) => setTimeout(resolve, pollMs))
+      pollMs = Math.min(pollMsMax, pollMs * 1.05)
     }
   } finally {
     await file?.close()

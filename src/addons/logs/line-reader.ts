@@ -1,0 +1,53 @@
+/** Splits a pods/log response with timestamps into lines. The result does not depend on where chunks end. */
+import type { Cursor, Line } from './log-store.js'
+import { lineLengthMax } from './protocol.js'
+
+const timestampPattern = /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)(?= )/
+
+export class LineReader {
+  readonly #decoder = new TextDecoder()
+  #skipThrough: Cursor | undefined
+  #last: Cursor = ['', 0]
+  #pending = ''
+  #isMidLine = false
+
+  /** Lines up to and including `cursor` are skipped. */
+  constructor(cursor: Cursor | undefined) {
+    this.#skipThrough = cursor
+  }
+
+  /** A line that is too long becomes several with the same timestamp. */
+  feed(chunk: Uint8Array): Line[] {
+    const text = this.#pending + this.#decoder.decode(chunk, { stream: true })
+    const lines: Line[] = []
+    let at = 0
+    for (;;) {
+      const newline = text.indexOf('\n', at)
+      const isCut = (newline < 0 ? text.length : newline) - at > lineLengthMax
+      if (!isCut && newline < 0) break
+      const end = isCut ? at + lineLengthMax : newline
+      lines.push(...this.#lineOf(text.slice(at, end)))
+      this.#isMidLine = isCut
+      at = isCut ? end : end + 1
+    }
+    this.#pending = text.slice(at)
+    return lines
+  }
+
+  /** The last line, if it has no newline. */
+  end(): Line[] {
+    return this.#pending ? this.#lineOf(this.#pending) : []
+  }
+
+  #lineOf(text: string): Line[] {
+    const timestamp = this.#isMidLine ? this.#last[0] : timestampPattern.exec(text)?.[0]
+    // An upstream kubelet reports some errors as a line without a timestamp.
+    if (!timestamp) return []
+    const ordinal = timestamp === this.#last[0] ? this.#last[1] + 1 : 0
+    this.#last = [timestamp, ordinal]
+    const skip = this.#skipThrough
+    if (skip && (timestamp < skip[0] || (timestamp === skip[0] && ordinal <= skip[1]))) return []
+    this.#skipThrough = undefined
+    return [[timestamp, ordinal, this.#isMidLine ? text : text.slice(timestamp.length + 1)]]
+  }
+}

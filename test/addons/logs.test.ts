@@ -1,0 +1,95 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
+import t from 'tap'
+import { startCluster, until } from '../support/cluster.js'
+
+/** A bulk endpoint that can be down, and that throttles every 100th document once. */
+const sink = { isUp: false, documents: new Map(), seen: new Set() }
+const server = createServer(async (request, response) => {
+  const lines = (await text(request).catch(() => ''))
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line))
+  if (!sink.isUp || request.headers.authorization !== `Basic ${btoa('me:secret')}`) return response.destroy()
+  const items = lines.flatMap(({ create }, i) => (create ? [{ create: createDocument(create._id, lines[i + 1]) }] : []))
+  response.setHeader('content-type', 'application/json').end(JSON.stringify({ items }))
+})
+function createDocument(id, document) {
+  if (sink.documents.has(id)) return { status: 409 }
+  if (!sink.seen.has(id) && sink.seen.add(id).size % 100 === 0) return { status: 429, error: { type: 'rejected_execution_exception' } }
+  if (document.message === 'refuse me') return { status: 400, error: { type: 'mapper_parsing_exception', reason: 'bad field' } }
+  sink.documents.set(id, document)
+  return { status: 201 }
+}
+await once(server.listen(0, '127.0.0.1'), 'listening')
+t.teardown(() => void server.close())
+
+const opensearch = `http://me:secret@127.0.0.1:${server.address().port}`
+const cluster = await startCluster(t, { nodes: 1, replicas: 1, addons: 'logs', addonOptions: { logs: { opensearch } } })
+const linesOf = async (pod) => (await cluster.logs.search({ pod, limit: 10_000 })).records.map(({ message }) => message)
+const collected = (pod, count) => until(`${count} lines of ${pod}`, () => linesOf(pod).then((lines) => lines.length >= count && lines))
+const event = (reason) => until(reason, async () => (await cluster.client.list('events', { fieldSelector: `reason=${reason}` }))[0])
+const container = (name, script) => ({ name, image: 'busybox', command: ['sh', '-c', script] })
+const runPod = (name, script, spec) =>
+  cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, labels: { app: name } },
+    spec: { restartPolicy: 'Never', containers: [container('main', script)], ...spec },
+  })
+
+await t.test('an unreachable sink gives an event, and collection continues', async (t) => {
+  await runPod('short', 'echo refuse me; printf "no newline"', { initContainers: [container('init', 'echo first >&2')] })
+  t.same(await collected('short', 3), ['first', 'refuse me', 'no newline'])
+  t.match((await event('LogExportFailed')).message, /^Cannot export logs to http:\/\/127.0.0.1:\d+\/troupe-logs: \w/)
+  sink.isUp = true
+  t.match((await event('LogsDropped')).message, 'bad field')
+})
+
+await t.test('no line is lost or repeated when actors are killed, and lines outlive their pod', async (t) => {
+  await runPod('counter', 'trap "echo bye; exit" TERM; i=0; while :; do for _ in 1 2 3; do echo $i; i=$((i+1)); done; sleep 0.1; done')
+  const progress = async () => collected('counter', (await linesOf('counter')).length + 10)
+  for (const actor of ['logs-addon', 'kubelet-node-1', 'logs-addon', 'apiserver', 'logs-addon']) {
+    await progress()
+    t.ok(await cluster.kill(actor))
+  }
+  await progress()
+  await cluster.client.delete('pod/counter')
+  await cluster.waitFor('pod/counter', 'deleted')
+  const lines = await until('the last line', () => linesOf('counter').then((found) => found.at(-1) === 'bye' && found))
+  t.same(lines, [...lines.slice(1).map((_, i) => String(i)), 'bye'])
+  t.equal((await linesOf('short')).length, 3)
+  t.match((await cluster.logs.search({ text: 'bye' })).records, [
+    { namespace: 'default', container: 'main', node: 'node-1', labels: { app: 'counter' } },
+  ])
+  t.equal((await cluster.logs.search({ actor: 'logs-addon', regex: '^ended .*killed by request' })).records.length, 3)
+
+  const exported = () => [...sink.documents.values()].filter(({ pod }) => pod === 'counter').map(({ message }) => message)
+  await until('the export', () => exported().length >= lines.length)
+  t.same(exported().sort(), lines.sort())
+})
+
+await t.test("collection pauses for the user's collector, and then catches up across a container restart", async (t) => {
+  const labels = { 'app.kubernetes.io/name': 'fluent-bit' }
+  const template = { metadata: { labels }, spec: { nodeSelector: { no: 'node' }, containers: [container('main', 'true')] } }
+  await cluster.apply({
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: { name: 'own', labels },
+    spec: { selector: { matchLabels: labels }, template },
+  })
+  await event('AddonReplaced')
+  await runPod('crash', 'echo run; sleep 1; exit 1', { restartPolicy: 'Always' })
+  const { status } = await cluster.waitFor('pod/crash', (pod) => pod.status.containerStatuses?.[0].restartCount >= 1)
+  t.same(await linesOf('crash'), [])
+  await cluster.client.delete('daemonset/own')
+  await collected('crash', 2)
+  const { records } = await cluster.logs.search({ pod: 'crash' })
+  t.ok(records[0].at < Date.parse(status.containerStatuses[0].lastState.terminated.finishedAt) + 500, 'the earlier run is there')
+})
+
+await t.test('lines stay after reset()', async (t) => {
+  await cluster.reset()
+  t.equal((await linesOf('short')).length, 3)
+})
