@@ -16,6 +16,8 @@ export interface WorkloadOptions {
   readonly writers?: number
   /** Pause between two writes of a writer; default 20 ms. */
   readonly everyMs?: number
+  /** Called when a write has its outcome. */
+  readonly onWrite?: (write: Write) => void
 }
 
 /** One write: when it was begun (since the workload began), how long it took, what came of it. */
@@ -64,7 +66,7 @@ interface Key {
 export function startWorkload(
   { clock, transports }: { readonly clock: Clock; readonly transports: readonly [Transport, ...Transport[]] },
   run: string,
-  { writers = 2, everyMs = 20 }: WorkloadOptions = {},
+  { writers = 2, everyMs = 20, onWrite }: WorkloadOptions = {},
 ): Workload {
   const began = clock.monotonic()
   const writes: Write[] = []
@@ -76,7 +78,9 @@ export function startWorkload(
   const write = async (door: Transport, key: Key, value: string): Promise<void> => {
     const startedAt = clock.monotonic()
     const note = (outcome: Write['outcome'], answer: string): void => {
-      writes.push({ atMs: startedAt - began, ms: clock.monotonic() - startedAt, outcome, answer })
+      const finished = { atMs: startedAt - began, ms: clock.monotonic() - startedAt, outcome, answer }
+      writes.push(finished)
+      onWrite?.(finished)
     }
     let response: ApiResponse
     try {

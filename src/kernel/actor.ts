@@ -37,6 +37,8 @@ import { createWaitReporter } from './wait-report.js'
 export interface ActorHealth {
   readonly mailbox: number
   readonly handled: number
+  /** The same count, by sender. */
+  readonly handledFrom: Readonly<Record<string, number>>
   readonly deadLetters: Readonly<Record<string, number>>
   /** Names of peers with calls that wait for an answer, and how many. */
   readonly waitingFor: Readonly<Record<string, number>>
@@ -125,6 +127,7 @@ class Actor implements RunningActor, SessionHost {
   #stopped = false
   #pumping = false
   #handled = 0
+  readonly #handledFrom = new Map<string, number>()
   readonly #faults
   #links = 0
   /** What would have run while the actor is paused. */
@@ -391,6 +394,7 @@ class Actor implements RunningActor, SessionHost {
       if (!next) return
       this.#handled++
       const { session, envelope } = next
+      this.#handledFrom.set(session.peerName, (this.#handledFrom.get(session.peerName) ?? 0) + 1)
       this.tracer.receive(envelope.trace)
       this.tracer.record('received', session.peerName, envelope, session)
       this.#handle(session, envelope)
@@ -441,6 +445,7 @@ class Actor implements RunningActor, SessionHost {
     return {
       mailbox: this.#mailbox.size,
       handled: this.#handled,
+      handledFrom: Object.fromEntries(this.#handledFrom),
       deadLetters: this.#deadLetters.counts(),
       waitingFor: Object.fromEntries(waiting.map((session) => [session.peerName, session.pending])),
       heapBytes: 0,

@@ -10,14 +10,23 @@ import { Diagnosis } from './framework/fit-error.js'
 import type { NodeInfo } from './framework/node-info.js'
 import type { PostFilterResult, Snapshot } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
-import type { Framework } from './framework/runtime.js'
+import type { Framework, Scoring } from './framework/runtime.js'
 import { isRejected, messageOfStatus, type Status, success, unresolvable } from './framework/status.js'
 
 /** At least so many feasible nodes are scored, and at least this share of a large cluster. */
 const feasibleNodesMin = 100
 const feasiblePercentMin = 5
 
-export type Decision = { readonly type: 'node'; readonly node: string; readonly state: CycleState } | Refusal
+/** The results on which a decision rests, for explanations.ts. */
+export interface Evidence {
+  readonly framework: Framework
+  readonly state: CycleState
+  readonly diagnosis: Diagnosis
+  readonly feasible: readonly NodeInfo[]
+  scoring?: Scoring
+}
+
+export type Decision = { readonly type: 'node'; readonly node: string; readonly state: CycleState; readonly evidence?: Evidence } | Refusal
 
 export type Refusal =
   /** It fits nowhere. `nominatedNode`: where room is being made, '' to withdraw an earlier nomination. */
@@ -27,6 +36,9 @@ export type Refusal =
       readonly rejectors: ReadonlySet<string>
       readonly pending: ReadonlySet<string>
       readonly nominatedNode?: string
+      readonly evidence?: Evidence
+      /** The rejection, if it came after a node was chosen. */
+      readonly lateStatus?: Status
     }
   /** A plugin broke. */
   | { readonly type: 'failed'; readonly message: string }
@@ -97,14 +109,24 @@ export function createCycle({ random, percentageOfNodesToScore, profilePercentag
       const feasible = findFeasible({ framework, pod, snapshot, among, state, diagnosis, extraFilter, stopsAtNominated: true })
       if ('code' in feasible) return { type: 'failed', message: messageOfStatus(feasible) }
       const [first] = feasible
-      if (!first) return refuse(diagnosis, withoutPostFilter ? { status: success } : framework.postFilter(state, pod, diagnosis))
-      if (feasible.length === 1) return { type: 'node', node: first.name, state }
-      const { status, totals: scores } = framework.score(state, pod, feasible)
-      if (status.code !== 'Success') return { type: 'failed', message: messageOfStatus(status) }
-      const totals = extraScores ? feasible.map(({ name }, i) => (scores[i] ?? 0) + (extraScores.get(name) ?? 0)) : scores
+      const evidence: Evidence = { framework, state, diagnosis, feasible }
+      if (!first) return refuse(evidence, withoutPostFilter ? { status: success } : framework.postFilter(state, pod, diagnosis))
+      if (feasible.length === 1) return { type: 'node', node: first.name, state, evidence }
+      const scoring = framework.score(state, pod, feasible)
+      if (scoring.status.code !== 'Success') return { type: 'failed', message: messageOfStatus(scoring.status) }
+      evidence.scoring = extraScores?.size ? withExtraScores(scoring, feasible, extraScores) : scoring
+      const { totals } = evidence.scoring
       const most = Math.max(...totals)
-      return { type: 'node', node: random.pick(feasible.filter((_node, i) => totals[i] === most)).name, state }
+      return { type: 'node', node: random.pick(feasible.filter((_node, i) => totals[i] === most)).name, state, evidence }
     },
+  }
+}
+
+function withExtraScores({ totals, byPlugin }: Scoring, nodes: readonly NodeInfo[], extra: ReadonlyMap<string, number>): Scoring {
+  const scores = nodes.map(({ name }) => ({ name, score: extra.get(name) ?? 0 }))
+  return {
+    totals: scores.map(({ score }, i) => score + (totals[i] ?? 0)),
+    byPlugin: [...byPlugin, { plugin: 'Extenders', weight: 1, scores }],
   }
 }
 
@@ -130,11 +152,14 @@ function preFilter({ framework, pod, snapshot, among, state, diagnosis }: Attemp
     diagnosis.absent = status
     diagnosis.preFilterMessage = messageOfStatus(status)
     diagnosis.blame(status)
+    diagnosis.excluded = { plugin: status.plugin ?? narrowedBy.join(', '), count: among.nodes.length }
     return []
   }
   if (!only) return among.nodes
   diagnosis.absent = unresolvable(`node(s) didn't satisfy plugin(s) [${narrowedBy.join(' ')}]`)
-  return [...only].flatMap((name) => among.get(name) ?? [])
+  const left = [...only].flatMap((name) => among.get(name) ?? [])
+  diagnosis.excluded = { plugin: narrowedBy.join(', '), count: among.nodes.length - left.length }
+  return left
 }
 
 function filter({ framework, state, pod, extraFilter }: Attempt, node: NodeInfo): Status {
@@ -148,7 +173,8 @@ function noNodes(framework: Framework): Refusal {
   return { type: 'unschedulable', message: 'no nodes available to schedule pods', rejectors, pending: new Set(), nominatedNode: '' }
 }
 
-function refuse(diagnosis: Diagnosis, { status, nominatedNode }: PostFilterResult): Refusal {
+function refuse(evidence: Evidence, { status, nominatedNode }: PostFilterResult): Refusal {
+  const { diagnosis } = evidence
   diagnosis.postFilterMessage = messageOfStatus(status)
   const { rejectors, pending } = diagnosis
   return {
@@ -156,6 +182,7 @@ function refuse(diagnosis: Diagnosis, { status, nominatedNode }: PostFilterResul
     message: diagnosis.message(),
     rejectors,
     pending,
+    evidence,
     ...(nominatedNode === undefined ? {} : { nominatedNode }),
   }
 }
@@ -171,6 +198,7 @@ export function refusalBy(status: Status): Refusal {
     rejectors,
     pending: status.code === 'Pending' ? rejectors : new Set(),
     nominatedNode: '',
+    lateStatus: status,
   }
 }
 

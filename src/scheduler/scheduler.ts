@@ -21,6 +21,7 @@ import { type BindingOptions, bind, type Placement, reserve } from './binding.js
 import { createCache } from './cache.js'
 import { createCycle, type Decision, type Refusal, refusalBy, type Search } from './cycle.js'
 import { createDeviceLedger } from './devices/ledger.js'
+import { Explanations } from './explanations.js'
 import { callExtenders, extenderPlugin } from './extenders/cycle.js'
 import { Extender, type ExtenderConfig, type ExtenderTransport } from './extenders/extender.js'
 import type { GroupView } from './framework/plugin.js'
@@ -31,6 +32,7 @@ import { mutated, type SchedulerMutant } from './mutants.js'
 import { createNominator } from './nominator.js'
 import { groupPlugins } from './plugins/catalog.js'
 import { createProfiles, type SchedulerProfile } from './profiles.js'
+import type { Explanation } from './protocol.js'
 import { createSchedulingQueue, type QueuedPod } from './queue.js'
 import { watchSources } from './sources.js'
 import { createStatusWriter } from './status-writer.js'
@@ -78,6 +80,7 @@ const gatedMessage = 'Scheduling is blocked due to non-empty scheduling gates'
 
 export interface RunningScheduler {
   inspect(): unknown
+  explain(uid: string): Explanation | undefined
   /** Asserts the invariants of cache and queue. */
   check(): void
 }
@@ -85,10 +88,11 @@ export interface RunningScheduler {
 /** Schedules until the context is told to stop. */
 export function runScheduler(options: SchedulerOptions): RunningScheduler {
   const scheduler = new SchedulerLoop(options)
-  return { inspect: () => scheduler.inspect(), check: () => scheduler.check() }
+  return { inspect: () => scheduler.inspect(), explain: (uid) => scheduler.explanations.get(uid), check: () => scheduler.check() }
 }
 
 class SchedulerLoop {
+  readonly explanations = new Explanations()
   readonly #context: Context
   readonly #client: Client
   readonly #cache = createCache()
@@ -336,6 +340,7 @@ class SchedulerLoop {
       this.#refused(entry, decision)
       return undefined
     }
+    this.explanations.record(pod.uid, entry.attempts, this.#context.clock.now(), decision)
     const placement = { framework, entry, state: decision.state, node: decision.node }
     this.#nominator.forget(pod.uid)
     return reserve(this.#binding, placement) ? placement : undefined
@@ -368,6 +373,7 @@ class SchedulerLoop {
     if (!newest || newest.uid !== entry.pod.uid || newest.pod.spec?.nodeName || isTerminating(newest))
       return this.#queue.delete(entry.pod.uid)
     entry.pod = newest
+    this.explanations.record(newest.uid, entry.attempts, this.#context.clock.now(), refusal)
     if (nominatedNode !== undefined) this.#nominator.nominate(newest, nominatedNode)
     this.#queue.refused(entry, { rejectors, pending, failure })
     this.#tell(newest, 'Warning', 'FailedScheduling', truncated(message))

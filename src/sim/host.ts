@@ -322,7 +322,7 @@ class SimActor implements Incarnation {
     this.#actor?.setClockOffset(offset)
   }
   async health() {
-    return this.#actor?.health() ?? { mailbox: 0, handled: 0, deadLetters: {}, waitingFor: {}, heapBytes: 0 }
+    return this.#actor?.health() ?? { mailbox: 0, handled: 0, handledFrom: {}, deadLetters: {}, waitingFor: {}, heapBytes: 0 }
   }
   async inspect() {
     return this.#actor?.inspect()

@@ -100,7 +100,7 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
         await etcd?.close()
         await replica.close()
       },
-      inspect: () => ({ ...replica.status(), watchers: replica.watches.watchers }),
+      inspect: () => ({ ...replica.status(), ...replica.raftDetails(), watchers: replica.watches.watchers }),
     }
   },
 }

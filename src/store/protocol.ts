@@ -178,6 +178,20 @@ export interface ReplicaStatus {
   readonly alarms: readonly Alarm[]
 }
 
+/** A replica's role and leader after either has changed. */
+export interface RoleChange extends Pick<ReplicaStatus, 'role' | 'term' | 'leader'> {
+  readonly at: number
+}
+
+/** What inspection of a replica adds to its status. */
+export interface RaftDetails {
+  /** The member it voted for in this term, or 0. */
+  readonly vote: number
+  /** The terms of its last log entries, up to lastIndex. */
+  readonly logTerms: readonly number[]
+  readonly changes: readonly RoleChange[]
+}
+
 /** A time to live that keys are attached to; when it has passed the keys are deleted. */
 export interface LeaseGrant {
   /** 0: the store chooses one. */

@@ -47,7 +47,8 @@ import { createWatchHub, type WatchHub } from './mvcc/watch-hub.js'
 import { keepEntries, type PeerMessage } from './peer-message.js'
 import { createPeers, type Peers } from './peers.js'
 import { createProposals, type Proposals } from './proposals.js'
-import type { ReplicaStatus } from './protocol.js'
+import type { RaftDetails, ReplicaStatus } from './protocol.js'
+import { RaftHistory } from './raft-history.js'
 import { createRaftLens, type RaftLens, type RaftProbe } from './raft-probe.js'
 import { createReads, type Reads } from './reads.js'
 import { type Admissions, createAdmissions } from './repair/admissions.js'
@@ -76,6 +77,7 @@ export class Replica {
   readonly #disk: Disk
   readonly #wal: Wal
   readonly #storage: MemoryStorage
+  readonly #history = new RaftHistory()
   readonly #node: RaftNode
   readonly #instruments: Instruments
   readonly #writer: LogWriter
@@ -212,6 +214,10 @@ export class Replica {
   /** Raft's own view. */
   raftStatus(): RaftStatus {
     return this.#node.status()
+  }
+
+  raftDetails(): RaftDetails {
+    return this.#history.details(this.#node)
   }
 
   /** The other replica of this id. */
@@ -438,6 +444,7 @@ export class Replica {
   }
 
   #follow({ leader, role }: { readonly leader: number; readonly role: Role }): void {
+    this.#history.record(this.#context.clock.now(), this.#node)
     const changed = this.#leadership.follow(leader)
     if (role !== 'leader') this.#snapshotsSent.clear()
     if ((role === 'leader') !== this.lessor.isPrimary) role === 'leader' ? this.lessor.promote() : this.lessor.demote()

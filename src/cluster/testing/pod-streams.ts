@@ -73,7 +73,7 @@ function selectorText({ matchLabels = {}, matchExpressions = [] }: LabelSelector
   return [...Object.entries(matchLabels).map((pair) => pair.join('=')), ...expressions].join(',')
 }
 
-const defaultContainer = ({ metadata, spec }: Pod): string =>
+export const defaultContainer = ({ metadata, spec }: Pod): string =>
   metadata.annotations?.['kubectl.kubernetes.io/default-container'] ?? spec?.containers[0]?.name ?? ''
 
 /** Undefined unless the pod's kubelet runs in this process. */

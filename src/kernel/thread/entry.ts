@@ -161,7 +161,7 @@ async function playActor<P extends Protocol, Config, Ports>(
   if (!hasLeft) post({ type: 'ready' })
 }
 
-const idle = { mailbox: 0, handled: 0, deadLetters: {}, waitingFor: {} }
+const idle = { mailbox: 0, handled: 0, handledFrom: {}, deadLetters: {}, waitingFor: {} }
 
 type OfRecording = Extract<ToThread, { type: 'record' | 'recorded' | 'record-end' }>
 

@@ -13,6 +13,8 @@ export class Diagnosis implements NodeStatuses {
   readonly pending = new Set<string>()
   /** The status of nodes nobody looked at. */
   absent: Status = unresolvable()
+  /** The nodes that PreFilter ruled out. */
+  excluded: { readonly plugin: string; readonly count: number } | undefined
   preFilterMessage = ''
   postFilterMessage = ''
 
@@ -29,6 +31,10 @@ export class Diagnosis implements NodeStatuses {
     if (plugin === undefined) return
     this.rejectors.add(plugin)
     if (code === 'Pending') this.pending.add(plugin)
+  }
+
+  get rejected(): ReadonlyMap<string, Status> {
+    return this.#statuses
   }
 
   get size(): number {

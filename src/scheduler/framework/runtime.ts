@@ -42,6 +42,12 @@ export interface PreFilterOutcome {
   readonly narrowedBy: readonly string[]
 }
 
+/** Scores in the order of the nodes. */
+export interface Scoring {
+  readonly totals: readonly number[]
+  readonly byPlugin: readonly { readonly plugin: string; readonly weight: number; readonly scores: readonly NodeScore[] }[]
+}
+
 type With<K extends keyof Plugin> = Plugin & Required<Pick<Plugin, K>>
 
 export class Framework {
@@ -201,18 +207,20 @@ export class Framework {
   }
 
   /** Node → sum of weighed scores. A status that is not success is a plugin's failure. */
-  score(state: CycleState, pod: PodInfo, nodes: readonly NodeView[]): { readonly status: Status; readonly totals: readonly number[] } {
+  score(state: CycleState, pod: PodInfo, nodes: readonly NodeView[]): Scoring & { readonly status: Status } {
     for (const plugin of this.#preScores) {
       const status = plugin.preScore(state, pod, nodes)
       if (status.code === 'Skip') state.skippedScores.add(plugin.name)
-      else if (status.code !== 'Success') return { status: { ...status, plugin: plugin.name }, totals: [] }
+      else if (status.code !== 'Success') return { status: { ...status, plugin: plugin.name }, totals: [], byPlugin: [] }
     }
     const totals = nodes.map(() => 0)
+    const byPlugin = []
     for (const plugin of this.#scores) {
       if (state.skippedScores.has(plugin.name)) continue
       const scores: NodeScore[] = nodes.map((node) => ({ name: node.name, score: plugin.score(state, pod, node) }))
       plugin.normalizeScores?.(state, pod, scores)
       const weight = this.#weights.get(plugin.name) ?? 1
+      byPlugin.push({ plugin: plugin.name, weight, scores })
       for (let i = 0; i < scores.length; i++) {
         const { name, score } = scores[i] as NodeScore
         if (!(score >= 0 && score <= scoreMax))
@@ -220,7 +228,7 @@ export class Framework {
         totals[i] = (totals[i] ?? 0) + score * weight
       }
     }
-    return { status: success, totals }
+    return { status: success, totals, byPlugin }
   }
 
   generatePlacements(group: GroupView, nodes: readonly NodeInfo[]): GeneratedPlacements {

@@ -1,0 +1,46 @@
+/** The Resources view's access to the API: HTTPS, as the administrator. */
+import { CodedError } from '../../../base/errors.js'
+import { discover } from '../../../client/discovery.js'
+import type { ResourceType } from '../../../client/resources.js'
+import { apiErrorOf } from '../../../client/status-error.js'
+import { Connection } from '../../../cluster/testing/connection.js'
+import type { Unstructured } from '../../../cluster/testing/kinds.js'
+import type { Backend } from '../route.js'
+
+/** One request about one object. */
+export interface Scope {
+  readonly connection: Connection
+  readonly resource: ResourceType
+  readonly object: Unstructured
+  readonly options: { readonly namespace: string; readonly signal: AbortSignal }
+}
+
+export const connect = ({ parts, signal }: Backend): Connection =>
+  new Connection({ transport: parts.https, context: parts.context, signal })
+
+export const typeOf = ({ resource, group }: ResourceType): string => (group ? `${resource}.${group}` : resource)
+
+export async function listableResources({ client }: Connection): Promise<ResourceType[]> {
+  return (await discover(client)).resources.filter(({ verbs }) => verbs.includes('list'))
+}
+
+/** A name or namespace for a URL path. */
+export function segment(value: unknown): string {
+  if (typeof value !== 'string' || /^\.{0,2}$|[/%]/.test(value))
+    throw new CodedError('BadRequest', `${JSON.stringify(value)} is not a valid name`)
+  return value
+}
+
+/** The body of a streaming GET. Throws ApiError. */
+export async function openStream({ transport }: Connection, path: string, headers: Record<string, string>, signal: AbortSignal) {
+  const { status, chunks } = await transport.open({ method: 'GET', path, headers }, { signal })
+  if (status === 200) return chunks
+  throw await errorOf(status, chunks)
+}
+
+export async function errorOf(status: number, body: AsyncIterable<Uint8Array>): Promise<Error> {
+  const chunks: Uint8Array[] = []
+  for await (const chunk of body) chunks.push(chunk)
+  const text = Buffer.concat(chunks).toString()
+  return text.startsWith('{') ? apiErrorOf(JSON.parse(text)) : new CodedError('RequestFailed', `HTTP ${status}: ${text}`)
+}

@@ -1,0 +1,72 @@
+/** The panel for one object. */
+import type { ComponentType } from 'preact'
+import { useState } from 'preact/hooks'
+import type { ObjectDetails, Ref } from '../../../protocol/resources.js'
+import { Action } from '../../components/action.js'
+import { Badge, Card, Dialog, Loaded, Tabs } from '../../components/basics.js'
+import { focusList } from '../../components/filter.js'
+import { useShortcuts } from '../../lib/keyboard.js'
+import { setParams, useRoute } from '../../lib/router.js'
+import { ContainerLog, ContainerTerminal } from './container.js'
+import { objectKey, resourcesApi, type TabProps } from './model.js'
+import { Events, Overview, Owners } from './overview.js'
+import { Revisions } from './revisions.js'
+import { Scheduling } from './scheduling.js'
+import { Yaml } from './yaml.js'
+
+function tabsOf({ hasRevisions, containers }: ObjectDetails): Map<string, ComponentType<TabProps>> {
+  return new Map(Object.entries({ Overview, Owners, Events, YAML: Yaml, ...(hasRevisions && { Revisions }), ...(containers && { Scheduling, Logs: ContainerLog, Terminal: ContainerTerminal }) }))
+}
+
+function close(): void {
+  setParams({ object: undefined, tab: undefined })
+  requestAnimationFrame(focusList)
+}
+
+export function ObjectPanel({ target }: { target: Ref }) {
+  const { tab = '' } = useRoute().params
+  const [reveal, setReveal] = useState(false)
+  const [version, setVersion] = useState(0)
+  const remote = resourcesApi.useCall('object', { ...target, reveal }, { everyMs: 1_500, version })
+  useShortcuts({ Escape: close })
+  const tools = (
+    <>
+      {remote.data && <Badge>{remote.data.kind}</Badge>}
+      {(reveal || remote.data?.secret || target.type === 'secrets') && <button type="button" onClick={() => setReveal(!reveal)}>{reveal ? 'Hide values' : 'Reveal values'}</button>}
+      {remote.data && <Delete target={target} kind={remote.data.kind} />}
+      <button type="button" class="quiet" aria-label="Close the details" onClick={close}>✕</button>
+    </>
+  )
+  return (
+    <Card title={target.name} class="object" tools={tools}>
+      <Loaded remote={remote}>
+        {(object) => {
+          const tabs = tabsOf(object)
+          const Tab = tabs.get(tab) ?? Overview
+          return (
+            <>
+              <Tabs names={[...tabs.keys()]} current={tabs.has(tab) ? tab : 'Overview'} />
+              <Tab key={object.uid} target={target} object={object} reveal={reveal} refresh={() => setVersion(version + 1)} />
+            </>
+          )
+        }}
+      </Loaded>
+    </Card>
+  )
+}
+
+function Delete({ target, kind }: { target: Ref; kind: string }) {
+  const [isAsking, setAsking] = useState(false)
+  const remove = () => resourcesApi.call('delete', target).then(close).finally(() => setAsking(false))
+  return (
+    <>
+      <button type="button" class="danger" onClick={() => setAsking(true)}>Delete…</button>
+      {isAsking && (
+        <Dialog title={`Delete this ${kind}?`} onClose={() => setAsking(false)}>
+          <p><strong>{objectKey(target)}</strong> and the objects that belong to it will be deleted.</p>
+          <Action class="danger end" done={`Deleting ${target.name}`} run={remove}>Delete</Action>
+        </Dialog>
+      )}
+    </>
+  )
+}
