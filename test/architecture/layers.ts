@@ -108,7 +108,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   // Runs beside the supervisor, so it works without the API server. It has its own entry point. ui/ runs in a browser.
   dashboard: {
     may: ['base', 'kernel', 'api', 'client', 'chaos', 'cluster', 'trace'],
-    faces: ['store', 'scheduler'],
+    faces: ['store', 'scheduler', 'addons'],
   },
   cli: {
     may: ['dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],

@@ -8,7 +8,21 @@ import { runProgram } from './child.js'
 import { peerVersions } from './peer.js'
 import { type Figure, machine, table } from './report.js'
 
-const benchmarks = ['start', 'reset', 'memory', 'api', 'scheduling', 'scale', 'quota', 'recovery', 'recovery-targets', 'sim', 'hunt', 'oci']
+const benchmarks = [
+  'start',
+  'reset',
+  'memory',
+  'api',
+  'scheduling',
+  'scale',
+  'quota',
+  'recovery',
+  'recovery-targets',
+  'sim',
+  'hunt',
+  'dashboard',
+  'oci',
+]
 const timeoutMs = 900_000
 
 async function main(names: readonly string[]): Promise<number> {

@@ -33,6 +33,8 @@ const full = [
   'docs/readme',
   'docs/simulate',
   'docs/study',
+  'dashboard/views',
+  'dashboard/command',
   'study/',
   'addons/autoscaling',
   'addons/metrics',

@@ -13,7 +13,12 @@ const [v4, v5] = ['v4.channel.k8s.io', 'v5.channel.k8s.io']
 const closeStdin = Uint8Array.of(255, 0)
 const onFirstChannel = (bytes: Uint8Array): Uint8Array => joinBytes([Uint8Array.of(0), bytes])
 
-async function connect({ server, pki }: Connection, path: string, protocols: string[], signal: AbortSignal): Promise<MessageSocket> {
+export async function connectToApi(
+  { server, pki }: Connection,
+  path: string,
+  protocols: string[],
+  signal: AbortSignal,
+): Promise<MessageSocket> {
   try {
     return await connectWebSocket(
       server + path,
@@ -36,10 +41,12 @@ export async function remoteExec(
   const query = new URLSearchParams({ container, stdin: String(stdin) })
   for (const word of command) query.append('command', word)
   // Only v5 can close stdin, and a command that has started must not be left without its input.
-  const socket = await connect(connection, `${pathOf(pods, namespace, pod, 'exec')}?${query}`, [v5], signal).catch((error: CodedError) => {
-    if (!stdin || error.code !== 'Forbidden') throw error
-    throw new CodedError('ExecFailed', `${error.message}; this node cannot close stdin over a WebSocket, so use kubectl exec -i`)
-  })
+  const socket = await connectToApi(connection, `${pathOf(pods, namespace, pod, 'exec')}?${query}`, [v5], signal).catch(
+    (error: CodedError) => {
+      if (!stdin || error.code !== 'Forbidden') throw error
+      throw new CodedError('ExecFailed', `${error.message}; this node cannot close stdin over a WebSocket, so use kubectl exec -i`)
+    },
+  )
   return {
     send: (item) => socket.send(item.type === 'stdin' ? onFirstChannel(item.bytes) : closeStdin),
     close: () => socket.close(),
@@ -64,7 +71,7 @@ export async function remoteDial(
   { namespace, pod, port }: PodName & { port: number },
   signal: AbortSignal,
 ): Promise<ByteStream> {
-  const socket = await connect(connection, `${pathOf(pods, namespace, pod, 'portforward')}?ports=${port}`, [v4], signal)
+  const socket = await connectToApi(connection, `${pathOf(pods, namespace, pod, 'portforward')}?ports=${port}`, [v4], signal)
   return {
     send: ({ bytes }) => socket.send(onFirstChannel(bytes)),
     close: () => socket.close(),

@@ -1,14 +1,15 @@
 /** A pod's log, terminal and scheduling explanation. */
 import { once } from 'node:events'
-import { createWebSocketStream, WebSocket } from 'ws'
 import type { Status } from '../../api/meta/status.js'
 import { CodedError } from '../../base/errors.js'
 import { pathOf, pods } from '../../client/resources.js'
+import { connectToApi } from '../../cluster/drivers/remote-streams.js'
 import type { Started } from '../../cluster/lifecycle.js'
+import type { Connection } from '../../cluster/testing/connection.js'
 import type { Explanation, SchedulerProtocol } from '../../scheduler/protocol.js'
+import { actorsIn } from '../protocol/actors.js'
 import type { ContainerRef, PodsApi } from '../protocol/resources.js'
-import { actorsIn } from '../routes/actor-sampler.js'
-import { connect, errorOf, openStream, segment } from '../routes/resources/scope.js'
+import { connect, openStream, segment } from '../routes/resources/scope.js'
 import { type Backend, type Routes, requireText } from '../routes/route.js'
 
 type TerminalStream = PodsApi['streams']['terminal']
@@ -33,9 +34,7 @@ export function podRoutes(backend: Backend): Routes<PodsApi> {
         yield ''
         for await (const chunk of chunks) yield decoder.decode(chunk, { stream: true })
       },
-      async *terminal(params, signal, input) {
-        yield* relay(dialExec(backend.parts, params), input, signal)
-      },
+      terminal: (params, signal, input) => exec(connection, params, input, signal),
     },
   }
 }
@@ -52,23 +51,18 @@ async function explain({ supervisor, context }: Started, uid: string): Promise<E
 }
 
 /** Through the API server, so admission and auditing apply. */
-function dialExec({ server, surroundings: { pki } }: Started, params: TerminalStream['params']): WebSocket {
+async function* exec(
+  connection: Connection,
+  params: TerminalStream['params'],
+  input: AsyncIterable<TerminalStream['input']>,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
   if (!Array.isArray(params.command)) throw new CodedError('BadRequest', '"command" must be a list of strings')
   const command = params.command.map((word) => `&command=${encodeURIComponent(word)}`).join('')
-  const url = `${server}${podPath(params, 'exec')}&stdin=true&stdout=true&tty=true${command}`
-  return new WebSocket(url, 'v4.channel.k8s.io', {
-    ca: pki.caCertificate,
-    cert: pki.adminCertificate,
-    key: pki.adminKey,
-    handshakeTimeout: 30_000,
-  })
-}
-
-async function* relay(socket: WebSocket, input: AsyncIterable<TerminalStream['input']>, signal: AbortSignal): AsyncGenerator<string> {
-  const exec = createWebSocketStream(socket, { readableObjectMode: true, signal }).on('error', () => {})
-  const fail = (error: Error) => exec.destroy(error)
-  socket.once('unexpected-response', (_, response) => errorOf(response.statusCode ?? 0, response).then(fail, fail))
-  const write = (channel: number, text: string) => exec.write(Buffer.concat([Buffer.of(channel), Buffer.from(text)]))
+  const path = `${podPath(params, 'exec')}&stdin=true&stdout=true&stderr=false&tty=true${command}`
+  const socket = await connectToApi(connection, path, ['v4.channel.k8s.io'], signal)
+  const close = () => socket.close()
+  const write = (channel: number, text: string) => socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)])).catch(close)
   const acks = new EventTarget()
   let unacknowledged = 0
   const forwardInput = async (): Promise<void> => {
@@ -78,12 +72,12 @@ async function* relay(socket: WebSocket, input: AsyncIterable<TerminalStream['in
       else if (unacknowledged-- > 0) acks.dispatchEvent(new Event('ack'))
     }
   }
-  forwardInput().catch(fail)
+  forwardInput().then(close, close)
   const decoder = new TextDecoder()
-  for await (const message of exec as AsyncIterable<Buffer>) {
+  for await (const message of socket.received) {
     if (message.length < 2) continue
     if (message[0] === channels.status) {
-      const status = JSON.parse(message.subarray(1).toString()) as Status
+      const status = JSON.parse(new TextDecoder().decode(message.subarray(1))) as Status
       if (status.status === 'Success') return
       throw new CodedError('ExecFailed', status.message ?? 'The command failed')
     }

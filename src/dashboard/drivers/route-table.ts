@@ -2,6 +2,7 @@
 import { actorRoutes } from '../routes/actors.js'
 import { chaosRoutes } from '../routes/chaos.js'
 import { clusterRoutes } from '../routes/cluster.js'
+import { logRoutes } from '../routes/logs.js'
 import { raftRoutes } from '../routes/raft.js'
 import { resourceRoutes } from '../routes/resources/resources.js'
 import type { Backend } from '../routes/route.js'
@@ -15,6 +16,7 @@ export function createRouteTable(backend: Backend): RouteTable {
     resources: resourceRoutes(backend),
     pods: podRoutes(backend),
     chaos: chaosRoutes(backend),
+    logs: logRoutes(backend),
     cluster: clusterRoutes(backend),
   }
 }

@@ -26,6 +26,11 @@ export interface ActorNode {
   readonly children: readonly ActorNode[]
 }
 
+/** The leaves of a supervision tree. */
+export function actorsIn<T extends { readonly role?: string | undefined; readonly children: readonly T[] }>(node: T): T[] {
+  return node.role === undefined ? node.children.flatMap(actorsIn) : [node]
+}
+
 export interface ActorLogLine {
   readonly at: number
   readonly level: string

@@ -20,6 +20,8 @@ export interface RunSummary {
 export interface RunDetails extends RunSummary {
   readonly durationMs: number
   readonly elapsedMs: number
+  /** Steps whose fault happens once and does not last, such as a kill. */
+  readonly instantSteps: readonly string[]
   readonly events: readonly ChaosEvent[]
   readonly latency: readonly LatencyPoint[]
   readonly writes: { readonly acknowledged: number; readonly failed: number }

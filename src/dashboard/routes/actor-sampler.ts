@@ -1,15 +1,11 @@
 /** The supervision tree with measurements, and their recent history. Sampling stops when no page has asked for two minutes. */
 import type { Timer } from '../../base/clock.js'
 import type { TreeNode } from '../../kernel/supervision/supervisor.js'
-import type { ActorNode, Sample } from '../protocol/actors.js'
+import { type ActorNode, actorsIn, type Sample } from '../protocol/actors.js'
 import { createTrafficPoller } from './poller.js'
 import type { Backend } from './route.js'
 
 const historyMs = 120_000
-
-export function actorsIn<T extends { readonly role?: string | undefined; readonly children: readonly T[] }>(node: T): T[] {
-  return node.role === undefined ? node.children.flatMap(actorsIn) : [node]
-}
 
 export class ActorSampler {
   readonly #backend: Backend

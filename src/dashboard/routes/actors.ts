@@ -1,8 +1,8 @@
 /** The back end of the Actors view. None of it uses the API server. */
 import { CodedError } from '../../base/errors.js'
 import type { JournalEntry } from '../../cluster/journal.js'
-import type { ActorLogLine, ActorsApi } from '../protocol/actors.js'
-import { ActorSampler, actorsIn } from './actor-sampler.js'
+import { type ActorLogLine, type ActorsApi, actorsIn } from '../protocol/actors.js'
+import { ActorSampler } from './actor-sampler.js'
 import { type Backend, poll, type Routes } from './route.js'
 
 const logLinesMax = 300

@@ -1,7 +1,7 @@
 /** The back end of the Raft view. It reads each replica's own state, so it also works without a quorum. */
 import type { RoleChange } from '../../store/protocol.js'
+import { actorsIn } from '../protocol/actors.js'
 import type { RaftApi, RaftEvent, RaftState, Replica } from '../protocol/raft.js'
-import { actorsIn } from './actor-sampler.js'
 import { createPoller, createTrafficPoller } from './poller.js'
 import { type Backend, poll, type Routes, requireText } from './route.js'
 

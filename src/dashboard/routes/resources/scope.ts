@@ -15,8 +15,7 @@ export interface Scope {
   readonly options: { readonly namespace: string; readonly signal: AbortSignal }
 }
 
-export const connect = ({ parts, signal }: Backend): Connection =>
-  new Connection({ transport: parts.https, context: parts.context, signal })
+export const connect = ({ parts, signal }: Backend): Connection => new Connection({ ...parts, transport: parts.https, signal })
 
 export const typeOf = ({ resource, group }: ResourceType): string => (group ? `${resource}.${group}` : resource)
 
@@ -38,7 +37,7 @@ export async function openStream({ transport }: Connection, path: string, header
   throw await errorOf(status, chunks)
 }
 
-export async function errorOf(status: number, body: AsyncIterable<Uint8Array>): Promise<Error> {
+async function errorOf(status: number, body: AsyncIterable<Uint8Array>): Promise<Error> {
   const chunks: Uint8Array[] = []
   for await (const chunk of body) chunks.push(chunk)
   const text = Buffer.concat(chunks).toString()

@@ -11,7 +11,9 @@ export function Diff({ before, after }: { before: string; after: string }) {
       {patch.hunks.map(({ oldStart, lines }) => (
         <div key={oldStart}>
           <div class="hunk muted">Line {oldStart}</div>
-          {lines.map((line) => (line[0] === '+' ? <ins class="ok">{line}</ins> : line[0] === '-' ? <del class="bad">{line}</del> : <div>{line}</div>))}
+          {lines.map((line) =>
+            line[0] === '+' ? <ins class="ok">{line}</ins> : line[0] === '-' ? <del class="bad">{line}</del> : <div>{line}</div>,
+          )}
         </div>
       ))}
     </figure>

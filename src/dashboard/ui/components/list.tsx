@@ -43,14 +43,35 @@ export function List<T>({ label, items, columns, header, selected, keyOf, onOpen
   const first = Math.max(0, Math.min(topRow, items.length - pageRows) - spareRows)
   const row = (item: T, index: number) => (
     // biome-ignore lint/a11y/useKeyWithClickEvents lint/a11y/useFocusableInteractive: the listbox has the focus and the keys
-    <div key={keyOf(item)} id={`${id}-${index}`} role="option" class={index === cursor ? 'list-row cursor' : 'list-row'} aria-selected={keyOf(item) === selected} aria-posinset={index + 1} aria-setsize={items.length} onClick={() => onOpen(item)}>
+    <div
+      key={keyOf(item)}
+      id={`${id}-${index}`}
+      role="option"
+      class={index === cursor ? 'list-row cursor' : 'list-row'}
+      aria-selected={keyOf(item) === selected}
+      aria-posinset={index + 1}
+      aria-setsize={items.length}
+      onClick={() => onOpen(item)}
+    >
       {children(item)}
     </div>
   )
   return (
-    <div ref={viewport} class="list scroll" style={{ '--columns': columns, '--row-height': `${rowHeight}px` }} onScroll={({ currentTarget }) => setTopRow(Math.floor(currentTarget.scrollTop / rowHeight))}>
+    <div
+      ref={viewport}
+      class="list scroll"
+      style={{ '--columns': columns, '--row-height': `${rowHeight}px` }}
+      onScroll={({ currentTarget }) => setTopRow(Math.floor(currentTarget.scrollTop / rowHeight))}
+    >
       <div class="list-row list-head">{header}</div>
-      <div role="listbox" tabIndex={0} aria-label={label} aria-activedescendant={`${id}-${cursor}`} style={{ height: `${items.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }} onKeyDown={onKeyDown}>
+      <div
+        role="listbox"
+        tabIndex={0}
+        aria-label={label}
+        aria-activedescendant={`${id}-${cursor}`}
+        style={{ height: `${items.length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}
+        onKeyDown={onKeyDown}
+      >
         {items.slice(first, first + pageRows + 2 * spareRows).map((item, offset) => row(item, first + offset))}
       </div>
     </div>

@@ -10,17 +10,36 @@ export function Log({ children }: { children: ComponentChildren }) {
     if (follows.current) ref.current?.scrollTo(0, ref.current.scrollHeight)
   })
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls by keyboard
-    <div ref={ref} role="log" aria-live="off" tabIndex={0} class="log scroll mono" onScroll={({ currentTarget: box }) => (follows.current = box.scrollHeight - box.scrollTop - box.clientHeight < 24)}>
+    <div
+      ref={ref}
+      role="log"
+      aria-live="off"
+      // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls by keyboard
+      tabIndex={0}
+      class="log scroll mono"
+      onScroll={({ currentTarget: box }) => (follows.current = box.scrollHeight - box.scrollTop - box.clientHeight < 24)}
+    >
       {children}
     </div>
   )
 }
 
-export function LogLine({ at, level, source, children }: { at: number; level?: string | undefined; source?: ComponentChildren; children: ComponentChildren }) {
+export function LogLine({
+  at,
+  level,
+  source,
+  children,
+}: {
+  at: number
+  level?: string | undefined
+  source?: ComponentChildren
+  children: ComponentChildren
+}) {
   return (
     <div class="log-line">
-      <time class="muted" title={new Date(at).toISOString()}>{timeOfDay(at)}</time>
+      <time class="muted" title={new Date(at).toISOString()}>
+        {timeOfDay(at)}
+      </time>
       {source}
       <span class={level === 'error' ? 'toned bad' : level === 'warn' ? 'toned warn' : ''}>{children}</span>
     </div>

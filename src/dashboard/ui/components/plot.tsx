@@ -44,4 +44,9 @@ export const axis = (format: (value: number) => string): uPlot.Axis => ({
   values: (_, ticks) => ticks.map((tick) => (tick === null ? '' : format(tick))),
 })
 
-export const area = (color: string): uPlot.Series => ({ stroke: themeValue(color), fill: `${themeValue(color)}1f`, width: 1.5, points: { show: false } })
+export const area = (color: string): uPlot.Series => ({
+  stroke: themeValue(color),
+  fill: `${themeValue(color)}1f`,
+  width: 1.5,
+  points: { show: false },
+})

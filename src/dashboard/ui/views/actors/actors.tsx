@@ -16,7 +16,8 @@ function Panels({ root }: { root: ActorNode }) {
   const actors = actorsIn(root)
   const name = useRoute().params['actor'] ?? (actors.find(({ role }) => role === 'apiserver') ?? actors[0])?.name ?? ''
   const actor = actors.find((one) => one.name === name)
-  const total = (of: (actor: ActorNode) => number | boolean | null | undefined) => actors.reduce((sum, one) => sum + Number(of(one) ?? 0), 0)
+  const total = (of: (actor: ActorNode) => number | boolean | null | undefined) =>
+    actors.reduce((sum, one) => sum + Number(of(one) ?? 0), 0)
   const totals = {
     Running: count(total(({ state }) => state === 'running')),
     Dormant: count(total(({ state }) => state === 'dormant')),
@@ -27,11 +28,19 @@ function Panels({ root }: { root: ActorNode }) {
   return (
     <div class="actors fill">
       <SupervisionTree root={root} selected={name} />
-      <Card title="Message flow" class="actor-flow" tools={<span class="muted">Larger dots are more messages</span>}>
-        <div class="toolbar"><Facts class="stats" of={totals} /></div>
+      <Card title="Message flow" class="actor-flow" tools={<span class="muted">Dot size shows the rate</span>}>
+        <div class="toolbar">
+          <Facts class="stats" of={totals} />
+        </div>
         <MessageFlow actors={actors} selected={name} />
       </Card>
-      {actor ? <ActorDetails key={name} actor={actor} actors={actors} /> : <Card title={name}><Empty title="No such actor">Choose one in the tree.</Empty></Card>}
+      {actor ? (
+        <ActorDetails key={name} actor={actor} actors={actors} />
+      ) : (
+        <Card title={name}>
+          <Empty title="No such actor">Choose one in the tree.</Empty>
+        </Card>
+      )}
     </div>
   )
 }

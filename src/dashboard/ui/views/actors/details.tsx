@@ -15,7 +15,12 @@ interface Props {
   actors: readonly ActorNode[]
 }
 
-const tabs = new Map([['Metrics', Metrics], ['Peers', Peers], ['Logs', Logs], ['Last crash', LastCrash]])
+const tabs = new Map([
+  ['Metrics', Metrics],
+  ['Peers', Peers],
+  ['Logs', Logs],
+  ['Last crash', LastCrash],
+])
 
 export function ActorDetails({ actor, actors }: Props) {
   const { name, state, restarts, problems } = actor
@@ -23,10 +28,22 @@ export function ActorDetails({ actor, actors }: Props) {
   const Tab = tabs.get(tab) ?? Metrics
   const { label, tone } = statusOf(actor)
   return (
-    <Card title={name} tools={<><span class="muted">{plural(restarts, 'restart')}</span><Badge tone={tone}>{label}</Badge></>}>
+    <Card
+      title={name}
+      tools={
+        <>
+          <span class="muted">{plural(restarts, 'restart')}</span>
+          <Badge tone={tone}>{label}</Badge>
+        </>
+      }
+    >
       <div class="toolbar row tight">
         <FaultButtons actor={actor} />
-        {['dormant', 'degraded', 'stopped', 'failed'].includes(state) && <Action done={`Started ${name}`} run={() => actorsApi.call('act', { name, action: 'restart' })}>Start</Action>}
+        {['dormant', 'degraded', 'stopped', 'failed'].includes(state) && (
+          <Action done={`Started ${name}`} run={() => actorsApi.call('act', { name, action: 'restart' })}>
+            Start
+          </Action>
+        )}
       </div>
       {problems && <Notice tone="warn">{problems.join('\n')}</Notice>}
       <Tabs names={[...tabs.keys()]} current={tab} />
@@ -53,23 +70,39 @@ const metrics: readonly Metric[] = [
 
 function Metrics({ actor: { name, state } }: Props) {
   const { data: samples = [] } = actorsApi.useCall('samples', { name }, { everyMs: 1_000 })
-  if (state === 'dormant' && samples.every(({ load }) => load === null)) return <Empty title="Dormant">This actor has no thread until it has work.</Empty>
-  return <div class="scroll pad stack">{metrics.map((metric) => <MetricPlot key={metric.title} metric={metric} samples={samples} />)}</div>
+  if (state === 'dormant' && samples.every(({ load }) => load === null))
+    return <Empty title="Dormant">This actor has no thread until it has work.</Empty>
+  return (
+    <div class="scroll pad stack">
+      {metrics.map((metric) => (
+        <MetricPlot key={metric.title} metric={metric} samples={samples} />
+      ))}
+    </div>
+  )
 }
 
 function MetricPlot({ metric: { title, color, top, read, format }, samples }: { metric: Metric; samples: readonly Sample[] }) {
   const [hovered, setHovered] = useState<number>()
-  const data = useMemo((): [number[], (number | null)[]] => [samples.map(({ at }) => (at - (samples.at(-1)?.at ?? 0)) / 1000), samples.map(read)], [samples])
+  const data = useMemo(
+    (): [number[], (number | null)[]] => [samples.map(({ at }) => (at - (samples.at(-1)?.at ?? 0)) / 1000), samples.map(read)],
+    [samples],
+  )
   const value = data[1].at(hovered ?? -1)
   const options = (): Omit<uPlot.Options, 'width' | 'height'> => ({
     padding: [8, 12, 0, 0],
     scales: { x: { time: false }, y: { range: (_, __, max) => [0, Math.max(top, (max ?? 0) * 1.15)] } },
-    axes: [{ ...axis((seconds) => (seconds ? `${seconds} s` : 'now')), size: 20, space: 70, grid: { show: false } }, { ...axis(format), size: 40, space: 26 }],
+    axes: [
+      { ...axis((seconds) => (seconds ? `${seconds} s` : 'now')), size: 20, space: 70, grid: { show: false } },
+      { ...axis(format), size: 40, space: 26 },
+    ],
     series: [{}, area(color)],
   })
   return (
     <figure class="metric" aria-label={title}>
-      <figcaption class="row"><span class="muted">{title}</span><strong class="end number">{typeof value === 'number' ? format(value) : '–'}</strong></figcaption>
+      <figcaption class="row">
+        <span class="muted">{title}</span>
+        <strong class="end number">{typeof value === 'number' ? format(value) : '–'}</strong>
+      </figcaption>
       <Plot label={`${title} over time`} data={data} xRange={[Math.min(-30, data[0][0] ?? 0), 0]} options={options} onHover={setHovered} />
     </figure>
   )
@@ -82,7 +115,14 @@ function Peers({ actor, actors }: Props) {
   return (
     <div class="scroll">
       <table class="table">
-        <thead><tr><th>Peer</th><th class="number">In/s</th><th class="number">Out/s</th><th class="number">Link</th></tr></thead>
+        <thead>
+          <tr>
+            <th>Peer</th>
+            <th class="number">In/s</th>
+            <th class="number">Out/s</th>
+            <th class="number">Link</th>
+          </tr>
+        </thead>
         <tbody>
           {peers.map((peer) => (
             <tr key={peer.name}>
@@ -90,7 +130,13 @@ function Peers({ actor, actors }: Props) {
               <td class="number">{count(inflow[peer.name] ?? 0)}</td>
               <td class="number">{count(peer.inflow?.[name] ?? 0)}</td>
               <td class="number">
-                <Action title={`Partition ${name} from ${peer.name}`} disabled={arePartitioned(actor, peer)} run={() => actorsApi.call('act', { name, action: 'partition', peer: peer.name })}>Cut</Action>
+                <Action
+                  title={`Partition ${name} from ${peer.name}`}
+                  disabled={arePartitioned(actor, peer)}
+                  run={() => actorsApi.call('act', { name, action: 'partition', peer: peer.name })}
+                >
+                  Cut
+                </Action>
               </td>
             </tr>
           ))}
@@ -103,7 +149,19 @@ function Peers({ actor, actors }: Props) {
 function Logs({ actor: { name } }: Props) {
   return (
     <Loaded remote={actorsApi.useCall('logs', { name }, { everyMs: 1_000 })}>
-      {(lines) => lines.length === 0 ? <Empty title="No log records" /> : <Log>{lines.map(({ at, level, message }) => <LogLine at={at} level={level}>{message}</LogLine>)}</Log>}
+      {(lines) =>
+        lines.length === 0 ? (
+          <Empty title="No log records" />
+        ) : (
+          <Log>
+            {lines.map(({ at, level, message }) => (
+              <LogLine at={at} level={level}>
+                {message}
+              </LogLine>
+            ))}
+          </Log>
+        )
+      }
     </Loaded>
   )
 }
@@ -111,18 +169,26 @@ function Logs({ actor: { name } }: Props) {
 function LastCrash({ actor: { name, state, restarts } }: Props) {
   return (
     <Loaded remote={actorsApi.useCall('lastCrash', { name }, { version: `${state} ${restarts}` })}>
-      {(crash) => crash ? (
-        <div class="scroll pad stack">
-          <Facts of={{ Exit: <Badge tone="bad">{crash.type}</Badge>, Reason: crash.message }} />
-          {crash.stack && <pre class="log">{crash.stack}</pre>}
-          {crash.trace?.[0] && (
-            <>
-              <h3>Last messages</h3>
-              <pre class="log">{crash.trace.map(({ direction, peer, type, method = '' }) => `${direction === 'sent' ? '→' : '←'} ${peer} ${type} ${method}\n`)}</pre>
-            </>
-          )}
-        </div>
-      ) : <Empty title="No crash">Kill or hang this actor to see its supervisor restart it.</Empty>}
+      {(crash) =>
+        crash ? (
+          <div class="scroll pad stack">
+            <Facts of={{ Exit: <Badge tone="bad">{crash.type}</Badge>, Reason: crash.message }} />
+            {crash.stack && <pre class="log">{crash.stack}</pre>}
+            {crash.trace?.[0] && (
+              <>
+                <h3>Last messages</h3>
+                <pre class="log">
+                  {crash.trace.map(
+                    ({ direction, peer, type, method = '' }) => `${direction === 'sent' ? '→' : '←'} ${peer} ${type} ${method}\n`,
+                  )}
+                </pre>
+              </>
+            )}
+          </div>
+        ) : (
+          <Empty title="No crash">Kill or hang this actor to see its supervisor restart it.</Empty>
+        )
+      }
     </Loaded>
   )
 }

@@ -17,7 +17,13 @@ export function FaultButtons({ actor }: { actor: Identity }) {
   return (
     <div class="row tight">
       {actions.map(({ action, label, done, title }) => (
-        <Action key={action} class={action === 'kill' ? 'danger' : ''} title={title} done={`${done} ${name}`} run={() => actorsApi.call('act', { name, action })}>
+        <Action
+          key={action}
+          class={action === 'kill' ? 'danger' : ''}
+          title={title}
+          done={`${done} ${name}`}
+          run={() => actorsApi.call('act', { name, action })}
+        >
           {label}
         </Action>
       ))}

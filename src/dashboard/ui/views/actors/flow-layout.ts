@@ -34,14 +34,25 @@ export function placeActors(actors: readonly ActorNode[], selected: string, widt
   const column = (area: Box['area'], x: number, boxWidth: number): Box[] => {
     const groups = fold(inArea(area), Math.max(3, Math.floor(room / (boxHeight + 5))), selected)
     const step = Math.min(52, room / groups.length)
-    return groups.map((group, i) => ({ area, x, y: storeHeight + room / 2 + (i - (groups.length - 1) / 2) * step, width: boxWidth, actors: group }))
+    return groups.map((group, i) => ({
+      area,
+      x,
+      y: storeHeight + room / 2 + (i - (groups.length - 1) / 2) * step,
+      width: boxWidth,
+      actors: group,
+    }))
   }
   const store = inArea('store').map((actor, i, { length }): Box => {
     const angle = (2 * Math.PI * i) / length
     return { area: 'store', x: width / 2 - 130 * Math.sin(angle), y: 88 - 54 * Math.cos(angle), width: 84, actors: [actor] }
   })
   const side = Math.min(190, width * 0.25)
-  return [...store, ...column('hub', width / 2, 104), ...column('left', margin + side / 2, side), ...column('right', width - margin - side / 2, side)]
+  return [
+    ...store,
+    ...column('hub', width / 2, 104),
+    ...column('left', margin + side / 2, side),
+    ...column('right', width - margin - side / 2, side),
+  ]
 }
 
 function fold(actors: readonly ActorNode[], slots: number, selected: string): (readonly ActorNode[])[] {

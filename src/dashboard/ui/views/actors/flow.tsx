@@ -15,9 +15,13 @@ export function MessageFlow({ actors, selected }: { actors: readonly ActorNode[]
   return (
     <div ref={ref} class="flow-map fill">
       <svg width={width} height={height} aria-hidden="true">
-        {edgesBetween(boxes).map((edge) => <Link key={`${keyOf(edge.from)} ${keyOf(edge.to)}`} edge={edge} selected={selected} />)}
+        {edgesBetween(boxes).map((edge) => (
+          <Link key={`${keyOf(edge.from)} ${keyOf(edge.to)}`} edge={edge} selected={selected} />
+        ))}
       </svg>
-      {boxes.map((box) => <ActorBox key={keyOf(box)} box={box} selected={selected} />)}
+      {boxes.map((box) => (
+        <ActorBox key={keyOf(box)} box={box} selected={selected} />
+      ))}
     </div>
   )
 }
@@ -37,10 +41,22 @@ function Link({ edge, selected }: { edge: Edge; selected: string }) {
 function ActorBox({ box, selected }: { box: Box; selected: string }) {
   const actor = soleActor(box)
   const style = { left: `${box.x}px`, top: `${box.y}px`, width: `${box.width}px`, height: `${boxHeight}px` }
-  if (!actor) return <span class="flow-box muted" style={style}>{box.actors.length} more</span>
+  if (!actor)
+    return (
+      <span class="flow-box muted" style={style}>
+        {box.actors.length} more
+      </span>
+    )
   const { label, tone } = statusOf(actor)
   return (
-    <a class={`flow-box ${tone}`} style={style} tabIndex={-1} href={hrefWith({ actor: actor.name })} title={`${actor.name}: ${label}`} aria-current={actor.name === selected}>
+    <a
+      class={`flow-box ${tone}`}
+      style={style}
+      tabIndex={-1}
+      href={hrefWith({ actor: actor.name })}
+      title={`${actor.name}: ${label}`}
+      aria-current={actor.name === selected}
+    >
       <span class={`dot ${tone}`} />
       <span class="clip">{actor.name.replace(/-controller$/, '')}</span>
     </a>

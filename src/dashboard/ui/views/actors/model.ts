@@ -13,13 +13,20 @@ const matches = (globs: readonly string[], { name, role = '' }: Identity): boole
 /** The `*` side of a partition does not count as a target. */
 export function faultsOn(actor: Identity) {
   return (summary.value?.faults ?? []).filter(({ fault, actors }) =>
-    fault.type === 'partition' ? matches([...fault.a, ...fault.b].filter((glob) => glob !== '*'), actor) : actors.includes(actor.name),
+    fault.type === 'partition'
+      ? matches(
+          [...fault.a, ...fault.b].filter((glob) => glob !== '*'),
+          actor,
+        )
+      : actors.includes(actor.name),
   )
 }
 
 export function arePartitioned(one: Identity, other: Identity): boolean {
   return (summary.value?.faults ?? []).some(
-    ({ fault }) => fault.type === 'partition' && ((matches(fault.a, one) && matches(fault.b, other)) || (matches(fault.b, one) && matches(fault.a, other))),
+    ({ fault }) =>
+      fault.type === 'partition' &&
+      ((matches(fault.a, one) && matches(fault.b, other)) || (matches(fault.b, one) && matches(fault.a, other))),
   )
 }
 

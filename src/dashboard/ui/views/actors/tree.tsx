@@ -17,7 +17,10 @@ interface Line {
 function grouped({ name, state, children }: ActorNode, selected: string): readonly ActorNode[] {
   const dormant = children.filter((child) => child.state === 'dormant' && child.name !== selected)
   if (state === 'dormant' || dormant.length < 3) return children
-  return [...children.filter((child) => !dormant.includes(child)), { name: `${name}/dormant`, state: 'dormant', restarts: 0, children: dormant }]
+  return [
+    ...children.filter((child) => !dormant.includes(child)),
+    { name: `${name}/dormant`, state: 'dormant', restarts: 0, children: dormant },
+  ]
 }
 
 export function SupervisionTree({ root, selected }: { root: ActorNode; selected: string }) {
@@ -31,12 +34,29 @@ export function SupervisionTree({ root, selected }: { root: ActorNode; selected:
     return [{ node, depth, isOpen }, ...children.flatMap((child) => linesOf(child, depth + 1))]
   }
   const lines = linesOf(root, 0)
-  const open = ({ node, isOpen }: Line) => (node.role === undefined ? setToggled({ ...toggled, [node.name]: !isOpen }) : setParams({ actor: node.name }))
-  const header = <><span>Name</span><span class="number">CPU</span><span class="number">Heap</span></>
+  const open = ({ node, isOpen }: Line) =>
+    node.role === undefined ? setToggled({ ...toggled, [node.name]: !isOpen }) : setParams({ actor: node.name })
+  const header = (
+    <>
+      <span>Name</span>
+      <span class="number">CPU</span>
+      <span class="number">Heap</span>
+    </>
+  )
   return (
     <Card title="Supervision tree" tools={<Filter label="Filter actors" />}>
-      {lines.length === 0 ? <Empty title="No actor matches" /> : (
-        <List label="Actors" items={lines} columns="minmax(160px, 1fr) 36px 52px" header={header} selected={selected} keyOf={({ node }) => node.role === undefined ? `/${node.name}` : node.name} onOpen={open}>
+      {lines.length === 0 ? (
+        <Empty title="No actor matches" />
+      ) : (
+        <List
+          label="Actors"
+          items={lines}
+          columns="minmax(160px, 1fr) 36px 52px"
+          header={header}
+          selected={selected}
+          keyOf={({ node }) => (node.role === undefined ? `/${node.name}` : node.name)}
+          onOpen={open}
+        >
           {(line) => <TreeRow {...line} />}
         </List>
       )}
@@ -59,15 +79,23 @@ function TreeRow({ node, depth, isOpen }: Line) {
     <>
       <span class="tree-name" style={{ '--depth': depth }}>
         <span class={`dot ${tone}`} />
-        <span class="clip" title={name}>{name}</span>
-        {restarts > 0 && <span class="badge warn" title={plural(restarts, 'restart')}>↻ {restarts}</span>}
+        <span class="clip" title={name}>
+          {name}
+        </span>
+        {restarts > 0 && (
+          <span class="badge warn" title={plural(restarts, 'restart')}>
+            ↻ {restarts}
+          </span>
+        )}
       </span>
       {tone === 'ok' ? (
         <>
           <span class="number muted">{percent(sample?.load ?? 0)}</span>
           <span class="number muted">{mebibytes(sample?.heapBytes ?? 0)}</span>
         </>
-      ) : <span class={`tree-state number toned ${tone}`}>{label}</span>}
+      ) : (
+        <span class={`tree-state number toned ${tone}`}>{label}</span>
+      )}
     </>
   )
 }

@@ -37,16 +37,22 @@ export function ChaosView() {
             <div class="scroll">
               {runs.map(({ id, name, startedAt, outcome }) => (
                 <a key={id} class="choice" href={hrefWith({ run: id })} aria-current={id === shown}>
-                  <span class="clip fill">{name}</span><span class="mono muted">{timeOfDay(startedAt).slice(0, 8)}</span><Badge tone={outcomes[outcome].tone}>{outcome}</Badge>
+                  <span class="clip fill">{name}</span>
+                  <span class="mono muted">{timeOfDay(startedAt).slice(0, 8)}</span>
+                  <Badge tone={outcomes[outcome].tone}>{outcome}</Badge>
                 </a>
               ))}
             </div>
           </Card>
         )}
       </div>
-      {shown ? <Run id={shown} /> : (
+      {shown ? (
+        <Run id={shown} />
+      ) : (
         <Card title="Timeline">
-          <Empty title="No runs yet">Run a plan to inject its faults into this cluster. A client writes throughout, and its latency appears here beside the faults.</Empty>
+          <Empty title="No runs yet">
+            Run a plan to inject its faults into this cluster. A client writes throughout, and its latency appears here beside the faults.
+          </Empty>
         </Card>
       )}
     </div>
@@ -58,18 +64,43 @@ function PlanEditor({ running }: { running: RunSummary | undefined }) {
   const [problem, setProblem] = useState('')
   const start = () => {
     setProblem('')
-    return chaosApi.call('start', { plan }).then((run) => setParams({ run }), (error: unknown) => setProblem(messageOf(error)))
+    return chaosApi.call('start', { plan }).then(
+      (run) => setParams({ run }),
+      (error: unknown) => setProblem(messageOf(error)),
+    )
   }
-  const button = running ? <Action class="danger" run={() => chaosApi.call('stop', { id: running.id })}>Stop</Action> : <Action class="primary" run={start}>Run plan</Action>
+  const button = running ? (
+    <Action class="danger" run={() => chaosApi.call('stop', { id: running.id })}>
+      Stop
+    </Action>
+  ) : (
+    <Action class="primary" run={start}>
+      Run plan
+    </Action>
+  )
   return (
     <Card title="Plan" class="chaos-plan fill" tools={button}>
       <div class="toolbar stack">
-        <select aria-label="Example" value={Object.keys(examples).find((title) => examples[title] === plan) ?? ''} onChange={({ currentTarget }) => draft.set(examples[currentTarget.value] ?? plan)}>
-          <option value="" disabled>Replace with an example…</option>
-          {Object.keys(examples).map((title) => <option key={title}>{title}</option>)}
+        <select
+          aria-label="Example"
+          value={Object.keys(examples).find((title) => examples[title] === plan) ?? ''}
+          onChange={({ currentTarget }) => draft.set(examples[currentTarget.value] ?? plan)}
+        >
+          <option value="" disabled>
+            Replace with an example…
+          </option>
+          {Object.keys(examples).map((title) => (
+            <option key={title}>{title}</option>
+          ))}
         </select>
       </div>
-      <textarea class="editor mono" aria-label="Plan as YAML" spellcheck={false} value={plan} onInput={({ currentTarget }) => draft.set(currentTarget.value)} />
+      <textarea
+        class="editor mono"
+        aria-label="Plan as YAML"
+        spellcheck={false}
+        value={plan}
+        onInput={({ currentTarget }) => draft.set(currentTarget.value)}
+      />
       {problem && <Notice>{problem}</Notice>}
     </Card>
   )
@@ -78,7 +109,15 @@ function PlanEditor({ running }: { running: RunSummary | undefined }) {
 function Run({ id }: { id: string }) {
   return (
     <div class="stack">
-      <Loaded remote={chaosApi.useStream('run', { id })}>{(run) => <><Verdict run={run} /><Timeline run={run} /><EventLog run={run} /></>}</Loaded>
+      <Loaded remote={chaosApi.useStream('run', { id })}>
+        {(run) => (
+          <>
+            <Verdict run={run} />
+            <Timeline run={run} />
+            <EventLog run={run} />
+          </>
+        )}
+      </Loaded>
     </div>
   )
 }
@@ -92,12 +131,16 @@ function Verdict({ run: { name, outcome, elapsedMs, writes, result } }: { run: R
     'Failed or unknown': count(writes.failed),
     Lost: result?.lost ?? '–',
     'Longest outage': result?.longestGapMs === undefined ? '–' : duration(result.longestGapMs),
-    ...Object.fromEntries(result?.probes.map((one) => [`Probe ${one.name} (${one.phase})`, `${one.looks - one.failures}/${one.looks}`]) ?? []),
+    ...Object.fromEntries(
+      result?.probes.map((one) => [`Probe ${one.name} (${one.phase})`, `${one.looks - one.failures}/${one.looks}`]) ?? [],
+    ),
   }
   return (
     <Card title="Verdict" class="chaos-verdict" tools={<span class="muted">{name}</span>}>
       <Notice tone={tone}>{[text, ...(result?.verdict.reasons ?? []), ...unsafe, ...(result?.notes ?? [])].join('\n')}</Notice>
-      <div class="pad"><Facts class="stats" of={facts} /></div>
+      <div class="pad">
+        <Facts class="stats" of={facts} />
+      </div>
     </Card>
   )
 }

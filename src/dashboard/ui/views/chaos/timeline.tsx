@@ -24,7 +24,8 @@ function spansOf({ events, elapsedMs, instantSteps }: RunDetails): Span[] {
   const open = new Map<string, Span>()
   for (const event of events) {
     if (event.type !== 'injected' && event.type !== 'healed' && event.type !== 'actor') continue
-    const [key, lane, tone] = event.type === 'actor' ? ([event.actor, event.actor, 'bad'] as const) : ([event.id, event.step, 'warn'] as const)
+    const [key, lane, tone] =
+      event.type === 'actor' ? ([event.actor, event.actor, 'bad'] as const) : ([event.id, event.step, 'warn'] as const)
     const current = open.get(key)
     if (event.type === 'healed' || (event.type === 'actor' && event.event === 'running')) {
       if (current) current.to = event.atMs
@@ -41,7 +42,10 @@ function spansOf({ events, elapsedMs, instantSteps }: RunDetails): Span[] {
 
 const options = (): Omit<uPlot.Options, 'width' | 'height'> => ({
   padding: [14, right, 0, 0],
-  scales: { x: { time: false }, y: { distr: 3, range: (_, min, max) => [min && min < 1 ? 0.1 : 1, 10 ** Math.ceil(Math.log10(Math.max(100, max ?? 0)))] } },
+  scales: {
+    x: { time: false },
+    y: { distr: 3, range: (_, min, max) => [min && min < 1 ? 0.1 : 1, 10 ** Math.ceil(Math.log10(Math.max(100, max ?? 0)))] },
+  },
   axes: [
     { ...axis((ms) => `${ms / 1000} s`), size: 26, space: 70 },
     { ...axis(duration), size: left, splits: (_, __, min, max) => [0.1, 1, 10, 100, 1e3, 1e4].filter((ms) => ms >= min && ms <= max) },
@@ -58,11 +62,21 @@ export function Timeline({ run }: { run: RunDetails }) {
   }, [latency])
   const endMs = Math.max(run.durationMs, run.elapsedMs)
   const spans = spansOf(run)
-  const bar = ({ tone, from, to }: Span) => <span class={`span ${tone}`} title={`${duration(from)} to ${duration(to)}`} style={{ left: `${(from / endMs) * 100}%`, width: `${((to - from) / endMs) * 100}%` }} />
+  const bar = ({ tone, from, to }: Span) => (
+    <span
+      class={`span ${tone}`}
+      title={`${duration(from)} to ${duration(to)}`}
+      style={{ left: `${(from / endMs) * 100}%`, width: `${((to - from) / endMs) * 100}%` }}
+    />
+  )
   const point = latency[hovered ?? -1]
   const legend = (
     <span class="row muted">
-      {point && <strong>{duration(point.okMs ?? point.failedMs ?? 0)} at {duration(point.atMs)}</strong>}
+      {point && (
+        <strong>
+          {duration(point.okMs ?? point.failedMs ?? 0)} at {duration(point.atMs)}
+        </strong>
+      )}
       <span class="dot accent" /> Slowest write <span class="dot warn" /> Fault <span class="dot bad" /> Failed write, actor down
     </span>
   )
@@ -72,7 +86,12 @@ export function Timeline({ run }: { run: RunDetails }) {
         <div class="bands">{spans.filter(({ tone }) => tone === 'warn').map(bar)}</div>
         <Plot label="Write latency over time" data={data} xRange={[0, endMs]} options={options} onHover={setHovered} />
         {[...new Set(spans.map(({ lane }) => lane))].map((lane) => (
-          <div key={lane} class="lane"><span class="clip" title={lane}>{lane}</span><div>{spans.filter((span) => span.lane === lane).map(bar)}</div></div>
+          <div key={lane} class="lane">
+            <span class="clip" title={lane}>
+              {lane}
+            </span>
+            <div>{spans.filter((span) => span.lane === lane).map(bar)}</div>
+          </div>
         ))}
       </div>
     </Card>
@@ -104,7 +123,17 @@ export function EventLog({ run }: { run: RunDetails }) {
   const lines = run.events.map((event) => ({ time: `${(event.atMs / 1000).toFixed(2)} s`.padStart(8), text: describe(event, run) }))
   return (
     <Card title="Events" class="chaos-events">
-      <Log>{lines.map(({ time, text }) => text && <div class="log-line"><time class="muted">{time}</time>{text}</div>)}</Log>
+      <Log>
+        {lines.map(
+          ({ time, text }) =>
+            text && (
+              <div class="log-line">
+                <time class="muted">{time}</time>
+                {text}
+              </div>
+            ),
+        )}
+      </Log>
     </Card>
   )
 }

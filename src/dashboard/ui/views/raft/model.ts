@@ -5,7 +5,14 @@ export const identityOf = ({ name }: Replica) => ({ name, role: 'store-replica' 
 
 export const roleOf = ({ responds, status }: Replica): RaftEvent['role'] => (responds && status ? status.role : 'down')
 
-export const roleTones: Readonly<Record<RaftEvent['role'], Tone>> = { leader: 'accent', follower: 'neutral', learner: 'neutral', candidate: 'warn', 'pre-candidate': 'warn', down: 'bad' }
+export const roleTones: Readonly<Record<RaftEvent['role'], Tone>> = {
+  leader: 'accent',
+  follower: 'neutral',
+  learner: 'neutral',
+  candidate: 'warn',
+  'pre-candidate': 'warn',
+  down: 'bad',
+}
 
 /** A paused leader still believes that it leads, so only the highest term counts. */
 export function leaderOf(replicas: readonly Replica[]): Replica | undefined {

@@ -22,17 +22,25 @@ function Panels({ replicas, events }: RaftState) {
   const tools = (
     <>
       <Badge tone={name ? 'accent' : 'bad'}>{name ? `Leader: ${name}` : 'No leader'}</Badge>
-      <Action class="danger" disabled={!name} done={`Killed ${name}`} run={() => actorsApi.call('act', { name, action: 'kill' })}>Kill the leader</Action>
+      <Action class="danger" disabled={!name} done={`Killed ${name}`} run={() => actorsApi.call('act', { name, action: 'kill' })}>
+        Kill the leader
+      </Action>
     </>
   )
   return (
     <>
       <div class="raft-top">
-        <Card title="Replication" tools={tools}><Ring replicas={replicas} /></Card>
+        <Card title="Replication" tools={tools}>
+          <Ring replicas={replicas} />
+        </Card>
         <Elections events={events} />
       </div>
       <LogGrid replicas={replicas} />
-      <div class="raft-replicas">{replicas.map((replica) => <ReplicaCard key={replica.name} replica={replica} replicas={replicas} />)}</div>
+      <div class="raft-replicas">
+        {replicas.map((replica) => (
+          <ReplicaCard key={replica.name} replica={replica} replicas={replicas} />
+        ))}
+      </div>
     </>
   )
 }
@@ -50,12 +58,26 @@ function ReplicaCard({ replica, replicas }: { replica: Replica; replicas: readon
     'Voted for': replicas.find((one) => status && one.status?.id === status.vote)?.name ?? '–',
   }
   return (
-    <Card title={name} tools={<>{fault && <Badge tone="warn">{fault}</Badge>}<Badge tone={roleTones[role]}>{role}</Badge></>}>
+    <Card
+      title={name}
+      tools={
+        <>
+          {fault && <Badge tone="warn">{fault}</Badge>}
+          <Badge tone={roleTones[role]}>{role}</Badge>
+        </>
+      }
+    >
       <div class="pad stack">
         <Facts class="stats" of={facts} />
         <div class="row tight">
           <FaultButtons actor={identityOf(replica)} />
-          <Action disabled={role !== 'follower'} done={`${name} is the leader`} run={() => raftApi.call('transferLeadership', { to: name })}>Make leader</Action>
+          <Action
+            disabled={role !== 'follower'}
+            done={`${name} is the leader`}
+            run={() => raftApi.call('transferLeadership', { to: name })}
+          >
+            Make leader
+          </Action>
         </div>
       </div>
     </Card>
@@ -67,11 +89,25 @@ function Elections({ events }: { events: readonly RaftEvent[] }) {
     <Card title="Elections" tools={<span class="muted">Newest first</span>}>
       <div class="scroll">
         <table class="table">
-          <thead><tr><th>Time</th><th>Term</th><th>Replica</th><th>Role</th><th>Event</th></tr></thead>
+          <thead>
+            <tr>
+              <th>Time</th>
+              <th>Term</th>
+              <th>Replica</th>
+              <th>Role</th>
+              <th>Event</th>
+            </tr>
+          </thead>
           <tbody>
             {events.map(({ at, term, replica, role, text }) => (
               <tr key={`${at} ${replica} ${role}`}>
-                <td class="mono muted">{timeOfDay(at)}</td><td>{term}</td><td class="clip">{replica}</td><td><Badge tone={roleTones[role]}>{role}</Badge></td><td>{text}</td>
+                <td class="mono muted">{timeOfDay(at)}</td>
+                <td>{term}</td>
+                <td class="clip">{replica}</td>
+                <td>
+                  <Badge tone={roleTones[role]}>{role}</Badge>
+                </td>
+                <td>{text}</td>
               </tr>
             ))}
           </tbody>

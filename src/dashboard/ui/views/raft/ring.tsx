@@ -19,12 +19,19 @@ export function Ring({ replicas }: { replicas: readonly Replica[] }) {
   const height = Math.max(300, Math.max(...placed.map(({ y }) => y)) + spread + 3 * radius)
   const middle = (Math.max(...placed.map(({ y }) => y)) - spread) / 2
   return (
-    <svg class="raft-ring fill" viewBox={`${-0.75 * height} ${middle - height / 2} ${1.5 * height} ${height}`} role="img" aria-label="Replicas and their messages">
+    <svg
+      class="raft-ring fill"
+      viewBox={`${-0.75 * height} ${middle - height / 2} ${1.5 * height} ${height}`}
+      role="img"
+      aria-label="Replicas and their messages"
+    >
       {placed.flatMap((from) => placed.map((to) => from !== to && <Link key={from.name + to.name} from={from} to={to} />))}
       {placed.map((replica) => (
         <g key={replica.name} class={roleTones[roleOf(replica)]} transform={`translate(${replica.x} ${replica.y})`}>
           <circle r={radius} />
-          <text y="-10" class="name">{replica.name}</text>
+          <text y="-10" class="name">
+            {replica.name}
+          </text>
           <text y="6">{roleOf(replica)}</text>
           <text y="21">{replica.status && `term ${replica.status.term}`}</text>
         </g>

@@ -15,7 +15,9 @@ function useContainer({ target: { namespace, name }, object: { containers = [] }
   const container = (containers.find((one) => one.name === params['container']) ?? containers[0])?.name ?? ''
   const menu = (
     <select aria-label="Container" value={container} onChange={({ currentTarget }) => setParams({ container: currentTarget.value })}>
-      {containers.map((one) => <option key={one.name}>{one.name}</option>)}
+      {containers.map((one) => (
+        <option key={one.name}>{one.name}</option>
+      ))}
     </select>
   )
   return { source: { namespace, name, container }, menu }
@@ -32,7 +34,9 @@ export function ContainerLog(props: TabProps) {
     <>
       <div class="toolbar row">
         {menu}
-        <label><input type="checkbox" checked={previous} onChange={() => setPrevious(!previous)} /> Previous run</label>
+        <label>
+          <input type="checkbox" checked={previous} onChange={() => setPrevious(!previous)} /> Previous run
+        </label>
       </div>
       <LogText key={restarts} {...source} previous={previous} />
     </>
@@ -40,10 +44,14 @@ export function ContainerLog(props: TabProps) {
 }
 
 function LogText(params: ContainerRef & { previous: boolean }) {
-  const remote = podsApi.useStream('log', params, (text: string | undefined, more) => ((text ?? '') + withoutColors(more)).slice(-logLengthMax))
+  const remote = podsApi.useStream('log', params, (text: string | undefined, more) =>
+    ((text ?? '') + withoutColors(more)).slice(-logLengthMax),
+  )
   return (
     <>
-      <Loaded remote={remote}>{(text) => (text ? <Log>{text}</Log> : <Empty title="The log is empty">{isSimulated() && simulatedHint}</Empty>)}</Loaded>
+      <Loaded remote={remote}>
+        {(text) => (text ? <Log>{text}</Log> : <Empty title="The log is empty">{isSimulated() && simulatedHint}</Empty>)}
+      </Loaded>
       {remote.ended && <Notice tone="neutral">The log stream has ended.</Notice>}
     </>
   )
@@ -60,7 +68,9 @@ export function ContainerTerminal(props: TabProps) {
     const [element, left] = [host.current, new AbortController()]
     setEnding('')
     if (session && element)
-      import('./terminal.js').then(({ runTerminal }) => runTerminal(element, session, left.signal, setEnding)).catch((error: unknown) => setEnding(messageOf(error)))
+      import('./terminal.js')
+        .then(({ runTerminal }) => runTerminal(element, session, left.signal, setEnding))
+        .catch((error: unknown) => setEnding(messageOf(error)))
     return () => left.abort()
   }, [session])
   const connect = (event: Event) => {
@@ -71,10 +81,26 @@ export function ContainerTerminal(props: TabProps) {
     <>
       <form class="toolbar row" onSubmit={connect}>
         {menu}
-        <input class="mono fill" aria-label="Command" required value={command} onInput={({ currentTarget }) => setCommand(currentTarget.value)} />
-        <button type="submit" class="primary">{session ? 'Reconnect' : 'Connect'}</button>
+        <input
+          class="mono fill"
+          aria-label="Command"
+          required
+          value={command}
+          onInput={({ currentTarget }) => setCommand(currentTarget.value)}
+        />
+        <button type="submit" class="primary">
+          {session ? 'Reconnect' : 'Connect'}
+        </button>
       </form>
-      {session ? <div class="console fill"><div ref={host} /></div> : <Empty title="Not connected">{isSimulated() ? simulatedHint : 'Connect to run the command in the container. Shift+Tab leaves the terminal.'}</Empty>}
+      {session ? (
+        <div class="console fill">
+          <div ref={host} />
+        </div>
+      ) : (
+        <Empty title="Not connected">
+          {isSimulated() ? simulatedHint : 'Connect to run the command in the container. Shift+Tab leaves the terminal.'}
+        </Empty>
+      )}
       {ending && <Notice tone="neutral">{ending}</Notice>}
     </>
   )

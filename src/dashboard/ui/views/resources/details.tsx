@@ -15,7 +15,16 @@ import { Scheduling } from './scheduling.js'
 import { Yaml } from './yaml.js'
 
 function tabsOf({ hasRevisions, containers }: ObjectDetails): Map<string, ComponentType<TabProps>> {
-  return new Map(Object.entries({ Overview, Owners, Events, YAML: Yaml, ...(hasRevisions && { Revisions }), ...(containers && { Scheduling, Logs: ContainerLog, Terminal: ContainerTerminal }) }))
+  return new Map(
+    Object.entries({
+      Overview,
+      Owners,
+      Events,
+      YAML: Yaml,
+      ...(hasRevisions && { Revisions }),
+      ...(containers && { Scheduling, Logs: ContainerLog, Terminal: ContainerTerminal }),
+    }),
+  )
 }
 
 function close(): void {
@@ -32,9 +41,15 @@ export function ObjectPanel({ target }: { target: Ref }) {
   const tools = (
     <>
       {remote.data && <Badge>{remote.data.kind}</Badge>}
-      {(reveal || remote.data?.secret || target.type === 'secrets') && <button type="button" onClick={() => setReveal(!reveal)}>{reveal ? 'Hide values' : 'Reveal values'}</button>}
+      {(reveal || remote.data?.secret || target.type === 'secrets') && (
+        <button type="button" onClick={() => setReveal(!reveal)}>
+          {reveal ? 'Hide values' : 'Reveal values'}
+        </button>
+      )}
       {remote.data && <Delete target={target} kind={remote.data.kind} />}
-      <button type="button" class="quiet" aria-label="Close the details" onClick={close}>✕</button>
+      <button type="button" class="quiet" aria-label="Close the details" onClick={close}>
+        ✕
+      </button>
     </>
   )
   return (
@@ -57,14 +72,24 @@ export function ObjectPanel({ target }: { target: Ref }) {
 
 function Delete({ target, kind }: { target: Ref; kind: string }) {
   const [isAsking, setAsking] = useState(false)
-  const remove = () => resourcesApi.call('delete', target).then(close).finally(() => setAsking(false))
+  const remove = () =>
+    resourcesApi
+      .call('delete', target)
+      .then(close)
+      .finally(() => setAsking(false))
   return (
     <>
-      <button type="button" class="danger" onClick={() => setAsking(true)}>Delete…</button>
+      <button type="button" class="danger" onClick={() => setAsking(true)}>
+        Delete…
+      </button>
       {isAsking && (
         <Dialog title={`Delete this ${kind}?`} onClose={() => setAsking(false)}>
-          <p><strong>{objectKey(target)}</strong> and the objects that belong to it will be deleted.</p>
-          <Action class="danger end" done={`Deleting ${target.name}`} run={remove}>Delete</Action>
+          <p>
+            <strong>{objectKey(target)}</strong> and the objects that belong to it will be deleted.
+          </p>
+          <Action class="danger end" done={`Deleting ${target.name}`} run={remove}>
+            Delete
+          </Action>
         </Dialog>
       )}
     </>

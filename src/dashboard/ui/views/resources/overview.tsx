@@ -12,18 +12,33 @@ type Entries = readonly (readonly [string, ComponentChildren])[]
 
 export function Overview(props: TabProps) {
   const { summary, labels, conditions, containers = [], secret = {}, replicas } = props.object
-  const known = Object.entries({ Namespace: props.target.namespace, ...summary }).filter(([name, text]) => name !== 'Name' && text && text !== '<none>')
+  const known = Object.entries({ Namespace: props.target.namespace, ...summary }).filter(
+    ([name, text]) => name !== 'Name' && text && text !== '<none>',
+  )
   const sections: Readonly<Record<string, Entries>> = {
     Summary: known.map(([name, text]) => [name, name === 'Status' ? <Badge tone={statusTone(text)}>{text}</Badge> : text]),
     Data: Object.entries(secret).map(([key, value]) => [key, <pre key={key}>{value}</pre>]),
     Containers: containers.map(({ name, image }) => [name, image]),
-    Conditions: conditions.map(({ type, status, message }) => [type, <><Badge tone={status === 'True' ? 'accent' : 'neutral'}>{status}</Badge> {message}</>]),
+    Conditions: conditions.map(({ type, status, message }) => [
+      type,
+      <>
+        <Badge tone={status === 'True' ? 'accent' : 'neutral'}>{status}</Badge> {message}
+      </>,
+    ]),
     Labels: Object.entries(labels),
   }
   return (
     <div class="scroll">
       {replicas !== undefined && <Scale {...props} />}
-      {Object.entries(sections).map(([title, entries]) => entries.length > 0 && <div key={title} class="section"><h3>{title}</h3><Facts of={Object.fromEntries(entries)} /></div>)}
+      {Object.entries(sections).map(
+        ([title, entries]) =>
+          entries.length > 0 && (
+            <div key={title} class="section">
+              <h3>{title}</h3>
+              <Facts of={Object.fromEntries(entries)} />
+            </div>
+          ),
+      )}
     </div>
   )
 }
@@ -34,8 +49,18 @@ function Scale({ target, object, refresh }: TabProps) {
   const scale = () => resourcesApi.call('scale', { ...target, replicas: Number(text) }).then(refresh)
   return (
     <form class="toolbar row">
-      <label>Replicas <input type="number" min="0" value={text} onInput={({ currentTarget }) => setTyped({ text: currentTarget.value, over: object.replicas })} /></label>
-      <Action submit disabled={text === '' || Number(text) === object.replicas} done={`Scaled ${target.name} to ${text}`} run={scale}>Scale</Action>
+      <label>
+        Replicas{' '}
+        <input
+          type="number"
+          min="0"
+          value={text}
+          onInput={({ currentTarget }) => setTyped({ text: currentTarget.value, over: object.replicas })}
+        />
+      </label>
+      <Action submit disabled={text === '' || Number(text) === object.replicas} done={`Scaled ${target.name} to ${text}`} run={scale}>
+        Scale
+      </Action>
     </form>
   )
 }
@@ -43,7 +68,17 @@ function Scale({ target, object, refresh }: TabProps) {
 export function Owners({ target }: TabProps) {
   return (
     <Loaded remote={resourcesApi.useCall('owners', target, { everyMs: 10_000 })}>
-      {(roots) => roots.some(({ children }) => children.length > 0) ? <ul class="owners scroll pad" aria-label="Owner tree">{roots.map((root) => <Owner node={root} />)}</ul> : <Empty title="No owners and no dependents" />}
+      {(roots) =>
+        roots.some(({ children }) => children.length > 0) ? (
+          <ul class="owners scroll pad" aria-label="Owner tree">
+            {roots.map((root) => (
+              <Owner node={root} />
+            ))}
+          </ul>
+        ) : (
+          <Empty title="No owners and no dependents" />
+        )
+      }
     </Loaded>
   )
 }
@@ -53,10 +88,14 @@ function Owner({ node }: { node: OwnerNode }) {
   return (
     <li>
       <a class="choice" href={href('resources', { type, object: objectKey(node) })} aria-current={isSubject}>
-        <span class="muted">{kind}</span><span class="clip fill">{name}</span>{status && <Badge tone={statusTone(status)}>{status}</Badge>}
+        <span class="muted">{kind}</span>
+        <span class="clip fill">{name}</span>
+        {status && <Badge tone={statusTone(status)}>{status}</Badge>}
       </a>
       <ul>
-        {children.map((child) => <Owner node={child} />)}
+        {children.map((child) => (
+          <Owner node={child} />
+        ))}
         {omitted > 0 && <li class="pad muted">{count(omitted)} more</li>}
       </ul>
     </li>
@@ -66,16 +105,26 @@ function Owner({ node }: { node: OwnerNode }) {
 export function Events({ target }: TabProps) {
   return (
     <Loaded remote={resourcesApi.useCall('events', target, { everyMs: 2_000 })}>
-      {(events) => events.length === 0 ? <Empty title="No recent events" /> : (
-        <div class="scroll">
-          {events.map((event) => (
-            <div class="section">
-              <div class="row"><Badge tone={event.isWarning ? 'warn' : 'neutral'}>{event.reason}</Badge><span class="muted end">{event.count > 1 && `${event.count} times, last `}{age(event.at)} ago</span></div>
-              <p>{event.message}</p>
-            </div>
-          ))}
-        </div>
-      )}
+      {(events) =>
+        events.length === 0 ? (
+          <Empty title="No recent events" />
+        ) : (
+          <div class="scroll">
+            {events.map((event) => (
+              <div class="section">
+                <div class="row">
+                  <Badge tone={event.isWarning ? 'warn' : 'neutral'}>{event.reason}</Badge>
+                  <span class="muted end">
+                    {event.count > 1 && `${event.count} times, last `}
+                    {age(event.at)} ago
+                  </span>
+                </div>
+                <p>{event.message}</p>
+              </div>
+            ))}
+          </div>
+        )
+      }
     </Loaded>
   )
 }

@@ -47,19 +47,46 @@ function Kinds({ kinds, current, namespace }: { kinds: readonly Kind[]; current:
   return (
     <>
       <nav class="card kinds" aria-label="Kinds">
-        <header><input type="search" aria-label="Find a kind" placeholder="Find a kind" value={filter} onInput={({ currentTarget }) => setFilter(currentTarget.value)} /></header>
+        <header>
+          <input
+            type="search"
+            aria-label="Find a kind"
+            placeholder="Find a kind"
+            value={filter}
+            onInput={({ currentTarget }) => setFilter(currentTarget.value)}
+          />
+        </header>
         <div class="scroll">
           {filter && sections.length === 0 && <p class="pad muted">No kind matches.</p>}
           {sections.map(([title, members]) => (
             <div key={title}>
-              <h3 class="clip muted" title={title}>{title}</h3>
-              {members.map(({ type, kind }) => <a key={type} class="choice" href={link(type)} title={type} aria-current={type === current}><span class="clip">{kind}</span></a>)}
+              <h3 class="clip muted" title={title}>
+                {title}
+              </h3>
+              {members.map(({ type, kind }) => (
+                <a key={type} class="choice" href={link(type)} title={type} aria-current={type === current}>
+                  <span class="clip">{kind}</span>
+                </a>
+              ))}
             </div>
           ))}
         </div>
       </nav>
-      <select class="kind-menu" aria-label="Kind" value={current} onChange={({ currentTarget }) => location.assign(link(currentTarget.value))}>
-        {sectionsOf(kinds).map(([title, members]) => <optgroup key={title} label={title}>{members.map(({ type, kind }) => <option key={type} value={type}>{kind}</option>)}</optgroup>)}
+      <select
+        class="kind-menu"
+        aria-label="Kind"
+        value={current}
+        onChange={({ currentTarget }) => location.assign(link(currentTarget.value))}
+      >
+        {sectionsOf(kinds).map(([title, members]) => (
+          <optgroup key={title} label={title}>
+            {members.map(({ type, kind }) => (
+              <option key={type} value={type}>
+                {kind}
+              </option>
+            ))}
+          </optgroup>
+        ))}
       </select>
     </>
   )

@@ -28,18 +28,29 @@ export function ObjectTable({ type, kind, namespace }: { type: string; kind: Kin
   const isStale = useStore(summary)?.apiResponds === false
   const tools = (
     <>
-      {table && <span class="muted">{q && `${count(rows.length)} of `}{plural(table.rows.size, 'object')}</span>}
+      {table && (
+        <span class="muted">
+          {q && `${count(rows.length)} of `}
+          {plural(table.rows.size, 'object')}
+        </span>
+      )}
       {isNamespaced && <Namespaces current={namespace} />}
       <Filter label="Filter" />
     </>
   )
-  const empty = q ? <Empty title="Nothing matches the filter" /> : (
-    <Empty title={`No ${type.split('.')[0]}${isNamespaced && namespace ? ` in ${namespace}` : ''}`}>New objects appear here as soon as they are created.</Empty>
+  const empty = q ? (
+    <Empty title="Nothing matches the filter" />
+  ) : (
+    <Empty title={`No ${type.split('.')[0]}${isNamespaced && namespace ? ` in ${namespace}` : ''}`}>
+      New objects appear here as soon as they are created.
+    </Empty>
   )
   return (
     <Card title={kind?.kind ?? type} class="objects" tools={tools}>
       {isStale && <Notice tone="warn">The API server is not responding. The list will update when it is back.</Notice>}
-      <Loaded remote={isStale ? { ...remote, error: undefined } : remote}>{() => (rows.length > 0 ? <Rows fields={fields} rows={rows} /> : empty)}</Loaded>
+      <Loaded remote={isStale ? { ...remote, error: undefined } : remote}>
+        {() => (rows.length > 0 ? <Rows fields={fields} rows={rows} /> : empty)}
+      </Loaded>
     </Card>
   )
 }
@@ -52,8 +63,18 @@ function fieldsOf({ columns, rows }: Table, withNamespace: boolean): Field[] {
     const width = Math.ceil(Math.min(60, length) / 3) * 22
     return { name, text, track: `minmax(${Math.min(210, width)}px, ${width}fr)` }
   }
-  const fields = columns.flatMap(({ name, priority }, i) => priority && name !== 'Node' && name !== 'IP' ? [] : field(name, name === 'Age' ? (row) => age(row.createdAt) : (row) => row.cells[i] ?? ''))
-  return withNamespace ? fields.toSpliced(1, 0, field('Namespace', (row) => row.namespace)) : fields
+  const fields = columns.flatMap(({ name, priority }, i) =>
+    priority && name !== 'Node' && name !== 'IP'
+      ? []
+      : field(name, name === 'Age' ? (row) => age(row.createdAt) : (row) => row.cells[i] ?? ''),
+  )
+  return withNamespace
+    ? fields.toSpliced(
+        1,
+        0,
+        field('Namespace', (row) => row.namespace),
+      )
+    : fields
 }
 
 /** `sort` is a column's name, with a leading minus for descending order. */
@@ -70,7 +91,13 @@ function arrange(rows: Row[], fields: readonly Field[], filter: string | undefin
 function Rows({ fields, rows }: { fields: readonly Field[]; rows: readonly Row[] }) {
   const { object, sort } = useRoute().params
   const header = fields.map(({ name }) => (
-    <button key={name} type="button" class="clip" title={`Sort by ${name}`} onClick={() => setParams({ sort: sort === name ? `-${name}` : name }, { replace: true })}>
+    <button
+      key={name}
+      type="button"
+      class="clip"
+      title={`Sort by ${name}`}
+      onClick={() => setParams({ sort: sort === name ? `-${name}` : name }, { replace: true })}
+    >
       {name} {sort === name ? '↑' : sort === `-${name}` && '↓'}
     </button>
   ))
@@ -81,7 +108,15 @@ function Rows({ fields, rows }: { fields: readonly Field[]; rows: readonly Row[]
     </span>
   )
   return (
-    <List label="Objects" items={rows} columns={fields.map(({ track }) => track).join(' ')} header={header} selected={object} keyOf={objectKey} onOpen={(row) => setParams({ object: objectKey(row) })}>
+    <List<Row>
+      label="Objects"
+      items={rows}
+      columns={fields.map(({ track }) => track).join(' ')}
+      header={header}
+      selected={object}
+      keyOf={objectKey}
+      onOpen={(row) => setParams({ object: objectKey(row) })}
+    >
       {(row) => fields.map(({ name, text }) => cell(name, text(row)))}
     </List>
   )
@@ -92,7 +127,11 @@ function Namespaces({ current }: { current: string }) {
   const names = new Set(['', current, ...[...rows].map(({ name }) => name)].sort())
   return (
     <select aria-label="Namespace" value={current} onChange={({ currentTarget }) => setParams({ namespace: currentTarget.value })}>
-      {[...names].map((name) => <option key={name} value={name}>{name || 'All namespaces'}</option>)}
+      {[...names].map((name) => (
+        <option key={name} value={name}>
+          {name || 'All namespaces'}
+        </option>
+      ))}
     </select>
   )
 }

@@ -5,9 +5,19 @@ import type { PodsApi } from '../../../protocol/resources.js'
 import { themeValue } from '../../lib/theme.js'
 import { podsApi } from './model.js'
 
-export function runTerminal(element: HTMLElement, params: PodsApi['streams']['terminal']['params'], signal: AbortSignal, onEnd: (reason: string) => void): void {
+export function runTerminal(
+  element: HTMLElement,
+  params: PodsApi['streams']['terminal']['params'],
+  signal: AbortSignal,
+  onEnd: (reason: string) => void,
+): void {
   if (signal.aborted) return
-  const terminal = new Terminal({ fontFamily: themeValue('mono'), fontSize: 12, lineHeight: 1.2, theme: { background: themeValue('console') } })
+  const terminal = new Terminal({
+    fontFamily: themeValue('mono'),
+    fontSize: 12,
+    lineHeight: 1.2,
+    theme: { background: themeValue('console') },
+  })
   const fit = new FitAddon()
   terminal.loadAddon(fit)
   // A container's output must not create links (OSC 8).

@@ -25,8 +25,12 @@ export function Yaml({ target, object: { uid, yaml }, reveal, refresh }: TabProp
   return (
     <>
       <div class="toolbar row">
-        <button type="button" onClick={() => setDraft({ ...target, original: yaml, edited: yaml })}>Edit</button>
-        <Action done="Copied" run={() => navigator.clipboard.writeText(yaml)}>Copy</Action>
+        <button type="button" onClick={() => setDraft({ ...target, original: yaml, edited: yaml })}>
+          Edit
+        </button>
+        <Action done="Copied" run={() => navigator.clipboard.writeText(yaml)}>
+          Copy
+        </Action>
       </div>
       <pre class="log scroll">{text}</pre>
     </>
@@ -38,7 +42,14 @@ function highlight(yaml: string) {
   if (lines.length > highlightedLinesMax) return yaml
   return lines.map((line) => {
     const key = /^ *(- )*[\w./-]+:(?=\s)/.exec(line)?.[0]
-    return key ? <><span class="toned">{key}</span>{line.slice(key.length)}</> : line
+    return key ? (
+      <>
+        <span class="toned">{key}</span>
+        {line.slice(key.length)}
+      </>
+    ) : (
+      line
+    )
   })
 }
 
@@ -47,7 +58,12 @@ const focus = (element: HTMLTextAreaElement | null): void => {
   element?.focus()
 }
 
-function Editor({ draft, reveal, setDraft, refresh }: Pick<TabProps, 'reveal' | 'refresh'> & { draft: Edit; setDraft(draft: Edit | undefined): void }) {
+function Editor({
+  draft,
+  reveal,
+  setDraft,
+  refresh,
+}: Pick<TabProps, 'reveal' | 'refresh'> & { draft: Edit; setDraft(draft: Edit | undefined): void }) {
   const [{ review, problem }, setState] = useState<{ review?: Review; problem?: string }>({})
   const fail = (error: unknown) => setState({ problem: messageOf(error) })
   const dryRun = () => resourcesApi.call('review', { ...draft, reveal }).then((result) => setState({ review: result }), fail)
@@ -60,13 +76,38 @@ function Editor({ draft, reveal, setDraft, refresh }: Pick<TabProps, 'reveal' | 
   return (
     <>
       <div class="toolbar row">
-        {review ? <Action class="primary" disabled={review.before === review.after} run={() => save(review).catch(fail)}>Save</Action> : <Action class="primary" disabled={draft.edited === draft.original} run={dryRun}>Review changes</Action>}
-        {review && <button type="button" onClick={() => setState({})}>Keep editing</button>}
+        {review ? (
+          <Action class="primary" disabled={review.before === review.after} run={() => save(review).catch(fail)}>
+            Save
+          </Action>
+        ) : (
+          <Action class="primary" disabled={draft.edited === draft.original} run={dryRun}>
+            Review changes
+          </Action>
+        )}
+        {review && (
+          <button type="button" onClick={() => setState({})}>
+            Keep editing
+          </button>
+        )}
         {review && <span class="muted">Result of a server-side dry run</span>}
-        <button type="button" class="end" onClick={() => setDraft(undefined)}>Discard</button>
+        <button type="button" class="end" onClick={() => setDraft(undefined)}>
+          Discard
+        </button>
       </div>
       {problem && <Notice>{problem}</Notice>}
-      {review ? <Diff before={review.before} after={review.after} /> : <textarea ref={focus} class="editor mono" aria-label="YAML" spellcheck={false} value={draft.edited} onInput={({ currentTarget }) => setDraft({ ...draft, edited: currentTarget.value })} />}
+      {review ? (
+        <Diff before={review.before} after={review.after} />
+      ) : (
+        <textarea
+          ref={focus}
+          class="editor mono"
+          aria-label="YAML"
+          spellcheck={false}
+          value={draft.edited}
+          onInput={({ currentTarget }) => setDraft({ ...draft, edited: currentTarget.value })}
+        />
+      )}
     </>
   )
 }

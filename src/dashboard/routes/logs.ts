@@ -1,0 +1,13 @@
+/** The back end of the Logs view. */
+import type { LogsApi } from '../protocol/logs.js'
+import type { Backend, Routes } from './route.js'
+
+export function logRoutes({ cluster }: Backend): Routes<LogsApi> {
+  return {
+    calls: {
+      search: ({ query, withinMs }, signal) =>
+        cluster.logs.search({ ...query, ...(withinMs > 0 && { since: cluster.clock.now().getTime() - withinMs }), signal }),
+    },
+    streams: {},
+  }
+}
