@@ -31,9 +31,11 @@ export interface CertificateCrypto {
   sha1(data: Uint8Array): Uint8Array
 }
 
+const ecdsaWithSha256 = (): Uint8Array => derSequence(derOid('1.2.840.10045.4.3.2'))
+
 /** The certificate in PEM. */
 export function writeCertificate(certified: Certified, crypto: CertificateCrypto): string {
-  const algorithm = derSequence(derOid('1.2.840.10045.4.3.2')) // ecdsa-with-SHA256
+  const algorithm = ecdsaWithSha256()
   const tbs = derSequence(
     derExplicit(0, derInteger(Uint8Array.of(2))), // v3
     derInteger(certified.serialNumber),
@@ -45,6 +47,21 @@ export function writeCertificate(certified: Certified, crypto: CertificateCrypto
     derExplicit(3, derSequence(...extensions(certified, crypto))),
   )
   return pemOfDer(derSequence(tbs, algorithm, derBits(crypto.sign(tbs))), 'CERTIFICATE')
+}
+
+/** The value of a subjectAltName extension with only these DNS names. */
+export const dnsAlternativeNames = (names: readonly string[]): Uint8Array =>
+  derSequence(...names.map((dns) => derValue(0x82, bytesOf(dns))))
+
+/** A PKCS #10 request (RFC 2986) in PEM. `sign` uses the subject's key. */
+export function writeCertificateRequest(
+  { subject, publicKey, dnsNames = [] }: Pick<Certified, 'subject' | 'publicKey' | 'dnsNames'>,
+  sign: CertificateCrypto['sign'],
+): string {
+  const wanted = derSequence(extension('2.5.29.17', false, dnsAlternativeNames(dnsNames)))
+  const attributes = dnsNames.length > 0 ? [derSequence(derOid('1.2.840.113549.1.9.14'), derValue(0x31, wanted))] : [] // extensionRequest
+  const info = derSequence(derInteger(Uint8Array.of(0)), name(subject), publicKey, derValue(0xa0, ...attributes))
+  return pemOfDer(derSequence(info, ecdsaWithSha256(), derBits(sign(info))), 'CERTIFICATE REQUEST')
 }
 
 function extensions(

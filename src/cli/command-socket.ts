@@ -19,6 +19,7 @@ import { chmod, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { ActorInfo, Cluster } from '../index.js'
+import type { JoinedNode } from '../join/types.js'
 import { formatHeader, formatRecord } from '../trace/file.js'
 import { serveControls } from './control-socket.js'
 import { streamJournal } from './journal-socket.js'
@@ -41,11 +42,11 @@ export interface ClusterStatus {
 /** Serves a cluster's commands; `down` is called once when it is asked to stop. Resolves when the socket listens. */
 export async function serveCommands(
   path: string,
-  cluster: Cluster,
+  cluster: Cluster | JoinedNode,
   startedAt: number,
   down: () => void,
 ): Promise<{ close(): Promise<void> }> {
-  const control = serveControls(cluster)
+  const control = 'store' in cluster && serveControls(cluster)
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const route = `${request.method} ${request.url}`
     const send = (status: number, body?: unknown) =>
@@ -57,9 +58,15 @@ export async function serveCommands(
       const killed = await cluster.kill(decodeURIComponent(kill[1] ?? ''))
       return void (killed ? send(204) : send(200, { killed }))
     }
+    if (route === 'POST /down') {
+      send(204)
+      return down()
+    }
+    if (route === 'POST /journal') return streamJournal(cluster, request, response)
+    if (!control || !('store' in cluster))
+      throw new CodedError('InvalidOption', `"${cluster.name}" is a joined node. Run this command on a control-plane host.`)
     if (route === 'POST /chaos') return streamChaos(cluster, request, response)
     if (route === 'POST /chaos/heal') return void send(200, await cluster.chaos.healAll())
-    if (route === 'POST /journal') return streamJournal(cluster, request, response)
     if (route === 'POST /chaos/install') {
       await cluster.chaos.install()
       return void send(204)
@@ -68,10 +75,6 @@ export async function serveCommands(
     if (trace) return sendTrace(cluster, Number(trace[1]), response)
     if (request.url?.startsWith('/store')) return serveStore(cluster.store, request, response)
     if (route.startsWith('POST /control/')) return void send(200, await control(request))
-    if (route === 'POST /down') {
-      send(204)
-      return down()
-    }
     send(404, { code: 'NotFound', message: `Cannot ${route}: no such command` })
   }
   const server = createServer((request, response) => {
@@ -130,7 +133,7 @@ async function sendTrace(cluster: Cluster, ms: number, response: ServerResponse)
   response.end()
 }
 
-async function statusOf(cluster: Cluster, startedAt: number): Promise<ClusterStatus> {
+async function statusOf(cluster: Cluster | JoinedNode, startedAt: number): Promise<ClusterStatus> {
   const actors = await cluster.actors()
   return {
     name: cluster.name,
@@ -138,7 +141,7 @@ async function statusOf(cluster: Cluster, startedAt: number): Promise<ClusterSta
     server: cluster.server,
     kubeconfig: cluster.kubeconfigPath,
     dataDir: cluster.dataDir,
-    ...(cluster.etcd ? { etcd: cluster.etcd } : {}),
+    ...('etcd' in cluster ? { etcd: cluster.etcd } : {}),
     pid: process.pid,
     startedAt,
     actors: {

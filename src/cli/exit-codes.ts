@@ -21,6 +21,8 @@ export const exitCodes = {
   badFile: 8,
   /** The store cannot do that now: it has no leader, a replica is not well, or its members do not allow it. */
   refused: 9,
+  /** The node cannot join: its token, CA hash, name, clock or certificate is wrong, or the cluster cannot take it. */
+  joinRefused: 10,
 } as const
 
 const byErrorCode: Readonly<Record<string, number>> = {
@@ -50,6 +52,13 @@ const byErrorCode: Readonly<Record<string, number>> = {
   InvalidRequest: exitCodes.usage,
   MemberRefused: exitCodes.refused,
   NoLeader: exitCodes.refused,
+  ServerUnreachable: exitCodes.unavailable,
+  InvalidToken: exitCodes.joinRefused,
+  CaMismatch: exitCodes.joinRefused,
+  NodeNameInUse: exitCodes.joinRefused,
+  ClockSkew: exitCodes.joinRefused,
+  CertificateExpired: exitCodes.joinRefused,
+  JoinRefused: exitCodes.joinRefused,
   InvalidImageName: exitCodes.usage,
   ImageInUse: exitCodes.unavailable,
   ImageStoreUnusable: exitCodes.unavailable,

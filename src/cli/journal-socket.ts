@@ -4,7 +4,7 @@ import { json } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import type { Cluster, JournalQuery } from '../index.js'
 
-export async function streamJournal(cluster: Cluster, request: IncomingMessage, response: ServerResponse): Promise<void> {
+export async function streamJournal(cluster: Pick<Cluster, 'journal'>, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const query = (await json(request)) as JournalQuery
   const left = new AbortController()
   response.once('close', () => left.abort())

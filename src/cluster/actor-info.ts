@@ -1,4 +1,5 @@
 /** What `troupe ps` shows: the supervision tree, joined with what each thread says of itself. */
+import { CodedError } from '../base/errors.js'
 import type { ChildState, Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
 
 export interface ActorInfo {
@@ -69,4 +70,24 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
 
 function sum(counts: Readonly<Record<string, number>>): number {
   return Object.values(counts).reduce((total, count) => total + count, 0)
+}
+
+/** Whether a kill would end something: the actor is starting, running or dormant. */
+export function isAlive(supervisor: Supervisor | undefined, actor: string): boolean {
+  const holds = (node: TreeNode): boolean =>
+    node.type === 'worker' ? node.name === actor && ['starting', 'running', 'stopping'].includes(node.state) : node.children.some(holds)
+  return supervisor !== undefined && (supervisor.incarnation(actor)?.isReady === true || holds(supervisor.tree()))
+}
+
+/** Resolves with false if the actor was not running. Throws 'NoSuchActor'. */
+export async function killActor(supervisor: Supervisor, name: string, beforeKill?: () => void): Promise<boolean> {
+  const names = supervisor.names()
+  if (!names.includes(name))
+    throw new CodedError('NoSuchActor', `Cannot kill "${name}": no actor of this name; there are ${names.join(', ')}`, {
+      details: { names },
+    })
+  if (!isAlive(supervisor, name)) return false
+  beforeKill?.()
+  await supervisor.kill(name, 'killed by request')
+  return true
 }

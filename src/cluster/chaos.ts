@@ -26,6 +26,7 @@ import type { Context } from '../kernel/context.js'
 import type { FaultHost } from '../kernel/host.js'
 import type { SupervisionEvent, Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
 import type { StoreProtocol } from '../store/protocol.js'
+import { isAlive } from './actor-info.js'
 import { createEventStream } from './event-stream.js'
 import { createStoreReader } from './store-reader.js'
 
@@ -142,13 +143,6 @@ export function createThreadStage(options: ThreadStageOptions): ThreadStage {
 
 function isRunning(supervisor: Supervisor | undefined, actor: string): boolean {
   return actorsOf(supervisor?.tree()).some(({ name, running }) => running && name === actor)
-}
-
-/** Whether a kill would end something: the actor is starting, running or dormant. */
-export function isAlive(supervisor: Supervisor | undefined, actor: string): boolean {
-  const holds = (node: TreeNode): boolean =>
-    node.type === 'worker' ? node.name === actor && ['starting', 'running', 'stopping'].includes(node.state) : node.children.some(holds)
-  return supervisor !== undefined && (supervisor.incarnation(actor)?.isReady === true || holds(supervisor.tree()))
 }
 
 /** The tree's workers, as plans know them. */

@@ -2,8 +2,7 @@
 
 import { CodedError, messageOf } from '../base/errors.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
-import { describeActors } from './actor-info.js'
-import { isAlive } from './chaos.js'
+import { describeActors, killActor } from './actor-info.js'
 import { readArgumentFile } from './drivers/argument-files.js'
 import { checkOptions } from './drivers/check-options.js'
 import { readManifests } from './drivers/manifests.js'
@@ -71,7 +70,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
       return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state
     },
     actors: () => describeActors(supervisor),
-    kill: (name) => kill(started, name),
+    kill: (name) => killActor(supervisor, name, () => started.traces.mark('fault', name, 'killed by request')),
     async restart(name) {
       if (lifecycle.state === 'stopped') throw new CodedError('NotRunning', `Cannot restart "${name}": the cluster is stopped`)
       await supervisor.restart(name)
@@ -86,16 +85,4 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
     stop: () => lifecycle.stop(),
     [Symbol.asyncDispose]: () => lifecycle.stop(),
   }
-}
-
-async function kill({ supervisor, traces }: Started, name: string): Promise<boolean> {
-  const names = supervisor.names()
-  if (!names.includes(name))
-    throw new CodedError('NoSuchActor', `Cannot kill "${name}": no actor of this name; there are ${names.join(', ')}`, {
-      details: { names },
-    })
-  if (!isAlive(supervisor, name)) return false
-  traces.mark('fault', name, 'killed by request')
-  await supervisor.kill(name, 'killed by request')
-  return true
 }

@@ -10,12 +10,12 @@ export const bootstrapGroup = 'system:bootstrappers:kubeadm:default-node-token'
 export interface ClusterProfile {
   /** Where pods' addresses exist: on all hosts, on the control plane's loopback interface, or nowhere that a node could join. */
   readonly network: 'multi-host' | 'loopback' | 'private'
-  readonly podSubnet?: string
-  readonly serviceSubnet?: string
+  readonly podSubnet?: string | undefined
+  readonly serviceSubnet?: string | undefined
   readonly allocatesPodRanges: boolean
   readonly approvesServingCertificates: boolean
   /** The DNS part of the kubelet's configuration. */
-  readonly dns: { readonly clusterDomain: string; readonly clusterDns?: string; readonly nameServer?: string }
+  readonly dns: { readonly clusterDomain: string; readonly clusterDns?: string | undefined; readonly nameServer?: string }
   /** The endpoint of the kube-dns Service, if each node serves it for its own pods. */
   readonly nodeLocalDns?: { readonly ip: string; readonly port: number }
 }

@@ -103,7 +103,7 @@ function hasContainers({ runtime, nodes, components }: ClusterSettings): boolean
 }
 
 /** A Unix socket's path is limited to 107 bytes, which a data directory's path may exceed. */
-function runtimeSocketOf(dataDir: string, runId: string): string {
+export function runtimeSocketOf(dataDir: string, runId: string): string {
   const inside = `${dataDir}/runtime.sock`
   return Buffer.byteLength(inside) <= 100 ? inside : `/tmp/${runId}.sock`
 }

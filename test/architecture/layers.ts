@@ -110,8 +110,16 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['base', 'kernel', 'api', 'client', 'chaos', 'cluster', 'trace'],
     faces: ['store', 'scheduler', 'addons'],
   },
+  // Assembles one node's actors for a cluster that runs elsewhere, and prepares the host for them. It has its own entry point.
+  join: {
+    may: ['base', 'kernel', 'api', 'client', 'cluster'],
+    also: [
+      '^src/node/network/(ipam|node-tables|drivers/(commands|host-routes))[.]ts$',
+      '^src/node/runtime/drivers/(process/launch|cri/(probe|reset))[.]ts$',
+    ],
+  },
   cli: {
-    may: ['dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
+    may: ['join', 'dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
       '^src/(index|sim/(run|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',

@@ -13,6 +13,7 @@ import { type AddonFlags, addonOptions } from '../addon-options.js'
 import { type ComponentWords, componentOptions, readConfig } from '../cluster-options.js'
 import { serveCommands } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
+import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
 import { createProgressView } from '../progress.js'
 import { commandSocket, defaultDataDir, find, type Registration, register, unregister } from '../registry.js'
@@ -166,19 +167,8 @@ function backupOptions({ backupDir, backupInterval, backupKeep }: UpOptions): Pi
 
 async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: Cluster; stopped: Promise<number> }> {
   const view = createProgressView(process.stderr, options.quiet === true)
-  const interrupt = new AbortController()
-  const stopped = new Promise<number>((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
-      process.on(signal, () => {
-        // The second one does not wait for anything.
-        if (interrupt.signal.aborted) process.exit(128 + constants.signals[signal])
-        interrupt.abort()
-        resolve(signal === 'SIGTERM' ? exitCodes.ok : 128 + constants.signals[signal])
-      })
-  })
-  const cluster = await createCluster({ ...(await clusterOptions(options, fresh)), signal: interrupt.signal }, (progress) =>
-    view.show(progress),
-  )
+  const { signal, stopped } = onInterrupt()
+  const cluster = await createCluster({ ...(await clusterOptions(options, fresh)), signal }, (progress) => view.show(progress))
   view.end(`Cluster "${options.name}" is up`)
   return { cluster, stopped }
 }

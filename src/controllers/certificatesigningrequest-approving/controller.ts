@@ -1,16 +1,19 @@
-/** Approves what kubelets ask for to be clients, when who asks may (pkg/controller/certificates/approver). */
+/** Approves kubelets' client certificates (pkg/controller/certificates/approver) and joined nodes' serving ones, if RBAC allows it. */
+
 import { type CertificateRequest, certificateRequestOf } from '../../api/meta/certificate-request.js'
 import { findCondition } from '../../api/meta/conditions.js'
+import { kubeletServerName } from '../../api/meta/joined-nodes.js'
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.js'
+import { dnsAlternativeNames } from '../../base/x509.js'
 import { certificateSigningRequests, subjectAccessReviews } from '../../client/resources.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
-import { kubeletClientFault } from '../framework/kubelet-certificates.js'
+import { kubeletClientFault, kubeletServingFault } from '../framework/kubelet-certificates.js'
 
 /** Milliseconds after which who might not is asked about again. */
 const retryMs = 10_000
 
 /** The subresources whose creation is the right to such a certificate. */
-const rights = [
+const clientRights = [
   {
     subresource: 'selfnodeclient',
     isMeant: ({ spec }: CertificateSigningRequest, { commonName }: CertificateRequest) => spec.username === commonName,
@@ -23,6 +26,21 @@ const rights = [
   },
 ] as const
 
+const servingRights = [
+  {
+    subresource: 'selfnodeserver',
+    isMeant: ({ spec }: CertificateSigningRequest, { commonName, alternativeNames }: CertificateRequest) =>
+      spec.username === commonName &&
+      alternativeNames?.join() === dnsAlternativeNames([kubeletServerName(commonName.slice('system:node:'.length))]).join(),
+    message: 'Auto approving self kubelet serving certificate after SubjectAccessReview.',
+  },
+] as const
+
+const signers = [
+  { name: 'kubernetes.io/kube-apiserver-client-kubelet', faultOf: kubeletClientFault, rights: clientRights },
+  { name: 'kubernetes.io/kubelet-serving', faultOf: kubeletServingFault, rights: servingRights },
+]
+
 export const certificateApprovingController: Controller = {
   name: 'certificatesigningrequest-approving-controller',
   start(kit) {
@@ -30,11 +48,13 @@ export const certificateApprovingController: Controller = {
     requests.addHandler(enqueueSelf(kit.queue))
     return async (key) => {
       const found = requests.cache.get(key)
-      if (!found || !isOpen(found) || found.spec.signerName !== 'kubernetes.io/kube-apiserver-client-kubelet') return undefined
+      const signer = signers.find(({ name }) => name === found?.spec.signerName)
+      if (!found || !isOpen(found) || !signer) return undefined
       const request = certificateRequestOf(found.spec.request)
-      if (kubeletClientFault(request, found.spec.usages ?? [])) return undefined
-      for (const { subresource, isMeant, message } of rights) {
-        if (!isMeant(found, request) || !(await mayCreate(kit, found, subresource))) continue
+      const rights = signer.rights.filter(({ isMeant }) => isMeant(found, request))
+      if (rights.length === 0 || signer.faultOf(request, found.spec.usages ?? [])) return undefined
+      for (const { subresource, message } of rights) {
+        if (!(await mayCreate(kit, found, subresource))) continue
         const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message }
         const conditions = [...(found.status?.conditions ?? []), condition]
         const approved = { ...found, status: { ...found.status, conditions } }

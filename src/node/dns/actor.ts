@@ -25,6 +25,8 @@ export interface DnsConfig {
   readonly port: number
   /** The cluster's domain: cluster.local. */
   readonly domain: string
+  /** Path of a joined node's kubeconfig. Without it the API is reached by messages. */
+  readonly kubeconfig?: string
 }
 
 export interface DnsPorts {

@@ -16,6 +16,8 @@ export interface KubeletConfig {
   readonly podCidr: string
   /** The node's InternalIP; default: the first address of podCidr. */
   readonly nodeIp?: string
+  /** Path of a joined node's kubeconfig. Without it the API is reached by messages. */
+  readonly kubeconfig?: string
   readonly labels?: Readonly<Record<string, string>>
   readonly taints?: readonly Taint[]
   /** Address of the cluster's DNS, at port 53; absent: pods have the resolvers of the host. */

@@ -2,7 +2,7 @@
 import { createRandom } from '../../base/random.js'
 import { canonicalIPv4 } from './ipam.js'
 import { markForMasquerade, masqueradeMark, type NftTable, protocolNumber } from './nftables.js'
-import type { PortMapping } from './protocol.js'
+import type { HostNetworkConfig, PortMapping } from './protocol.js'
 
 /** Twelve hex digits derived from the text: user-chosen names never reach ip or nft. */
 export function shortHash(text: string): string {
@@ -47,4 +47,28 @@ function hostPortRules(ip: string, { protocol, hostIP, hostPort, containerPort }
     ...[ip, '127.0.0.0/8'].map((source) => `${match} ip saddr ${source} ${markForMasquerade}`),
     `${match} dnat to ${ip}:${containerPort}`,
   ]
+}
+
+export const hostTableNames = { node: 'troupe-node', services: 'troupe-services', policies: 'troupe-policies' }
+
+/** The counterpart of nodeTable() for a joined node, whose hostPorts belong to CNI. */
+export function hostTable({ podCidr, podSubnet, serviceSubnet, ownsPodNetwork }: HostNetworkConfig): NftTable {
+  const masqueraded = [
+    // The mark is cleared, or an overlay's outer packet would be translated too.
+    `meta mark & ${masqueradeMark} != 0 meta mark set meta mark ^ ${masqueradeMark}`,
+    `ip saddr != ${podSubnet} ip daddr ${podSubnet} ct original ip daddr ${serviceSubnet}`,
+    ...(ownsPodNetwork ? [`ip saddr ${podCidr} ip daddr != ${podSubnet}`] : []),
+  ]
+  // Policies identify pods by address, so a pod must not forge one.
+  const guard = ownsPodNetwork ? ['iifname "veth*" fib saddr . iif oif missing drop'] : []
+  return {
+    sets: {},
+    chains: {
+      'guard-source': { hook: 'filter hook prerouting priority -300', rules: guard },
+      'nat-postrouting': {
+        hook: 'nat hook postrouting priority 95',
+        rules: masqueraded.map((match) => `${match} masquerade fully-random`),
+      },
+    },
+  }
 }

@@ -103,3 +103,18 @@ export interface NetworkClient {
   /** Calls `listener` each time the network comes up, which it does without any rules. */
   watch(listener: () => void): { cancel(): void }
 }
+
+/** What a proxy needs of the network that it programs. */
+export interface RuleSink extends Pick<NetworkClient, 'watch'> {
+  request(name: 'rules', rules: NodeRules): Promise<readonly BindFailure[]>
+}
+
+/** The network of a joined node, which is its host's. */
+export interface HostNetworkConfig {
+  /** The node's part of `podSubnet`. */
+  readonly podCidr: string
+  readonly podSubnet: string
+  readonly serviceSubnet: string
+  /** False if a network plugin provides routes, egress and NetworkPolicy. */
+  readonly ownsPodNetwork: boolean
+}

@@ -1,5 +1,5 @@
 /**
- * One node's proxy. On the oci runtime it is nftables-proxy.ts. Otherwise it watches Services, EndpointSlices and Nodes, and
+ * One node's proxy. On the oci and cri runtimes it is nftables-proxy.ts. Otherwise it watches Services, EndpointSlices and Nodes, and
  * has the forwarder apply the resulting table.
  *
  * All nodes of a cluster share one machine and its loopback addresses, so an address can be served by one proxy only. What
@@ -7,6 +7,7 @@
  * 127.0.0.1) is served by the first proxy in order of name that runs. When it dies the next one takes over, and hands back
  * when it returns; connections that exist stay where they are.
  */
+
 import type { Node, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { Timer } from '../../base/clock.js'
@@ -23,7 +24,8 @@ import type { NoProtocol } from '../../kernel/protocol.js'
 import { createBalancer } from '../network/balancer.js'
 import { forwardKey } from '../network/forward.js'
 import type { Forwarder, ForwardProblem } from '../network/forwarder.js'
-import type { NetworkClient } from '../network/protocol.js'
+import type { HostNetworkConfig, NetworkClient, RuleSink } from '../network/protocol.js'
+import { keepRoutes, type WriteRoutes } from '../network/routes.js'
 import { startNftablesProxy } from './nftables-proxy.js'
 import { forwardingTable, nodeRanges } from './rules.js'
 
@@ -31,16 +33,21 @@ export interface ProxyConfig {
   readonly node: string
   /** The node's own address, where its NodePorts are. */
   readonly nodeIp: string
-  readonly runtime: 'oci' | 'process' | 'sim'
+  readonly runtime: 'cri' | 'oci' | 'process' | 'sim'
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
   /** Set on the oci runtime, where the proxy programs nftables instead of forwarding connections itself. */
   readonly podNetwork?: { readonly socket: string; readonly podCidr: string; readonly dnsIp?: string }
+  /** Set on the cri runtime, where it programs the host's nftables and routes. */
+  readonly host?: HostNetworkConfig
+  /** Path of a joined node's kubeconfig. Without it the API is reached by messages. */
+  readonly kubeconfig?: string
 }
 
 export interface ProxyPorts {
   forwarder(config: ProxyConfig, context: Context): Forwarder
   network?(socket: string): NetworkClient
+  hostNetwork?(config: HostNetworkConfig, nodeIp: string): Promise<{ network: RuleSink; writeRoutes: WriteRoutes }>
   /** How it reaches the API; default: messages to the actor 'apiserver'. */
   transport?(config: ProxyConfig, context: Context): Transport
 }
@@ -59,6 +66,12 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     const { clock } = context
     const transport = ports.transport?.(config, context) ?? createActorTransport(context)
     const client = createClient({ transport, clock, userAgent: 'kube-proxy' })
+    const { host } = config
+    if (host && ports.hostNetwork)
+      return ports.hostNetwork(host, config.nodeIp).then(({ network, writeRoutes }) => {
+        if (host.ownsPodNetwork) keepRoutes(context, client, host.podSubnet, writeRoutes)
+        return startNftablesProxy({ context, client, network, host, node: { name: config.node, ip: config.nodeIp, podCidr: host.podCidr } })
+      })
     if (config.podNetwork && ports.network) {
       const { socket, podCidr, dnsIp } = config.podNetwork
       const node = { name: config.node, ip: config.nodeIp, podCidr }
@@ -71,7 +84,8 @@ export const proxyActor: Behaviour<NoProtocol, ProxyConfig, ProxyPorts> = {
     const sliceInformer = createInformer<EndpointSlice>(context, client, endpointSlices)
     const nodeInformer = createInformer<Node>(context, client, nodes)
     const informers = [serviceInformer, sliceInformer, nodeInformer]
-    const leadership = followLeadership(context, () => schedule(0))
+    // A joined node leaves the shared addresses to the proxies of the control plane's process.
+    const leadership = config.kubeconfig ? { leads: () => false, stop() {} } : followLeadership(context, () => schedule(0))
     const reported = new Set<string>()
     let timer: Timer | undefined
     let timerAt = Number.POSITIVE_INFINITY

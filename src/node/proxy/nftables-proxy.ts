@@ -1,5 +1,5 @@
 /**
- * A node's proxy on the oci runtime. It computes the node's Service and NetworkPolicy rules and sends them to the pod network.
+ * A node's proxy on the oci and cri runtimes. It computes the node's Service and NetworkPolicy rules and sends them to the pod network.
  * The rules live in the kernel, so they stay in force while this actor is down.
  */
 import type { Namespace, Node, Pod } from '../../api/types/core-v1.js'
@@ -20,17 +20,18 @@ import {
   services,
 } from '../../client/resources.js'
 import type { Context } from '../../kernel/context.js'
-import type { NetworkClient, NodeAddresses, NodeRules } from '../network/protocol.js'
+import type { HostNetworkConfig, NodeAddresses, NodeRules, RuleSink } from '../network/protocol.js'
 import { dnsPod, policyRules } from './policy-table.js'
 import { serviceRules } from './service-table.js'
 
 export interface NftablesProxyOptions {
   readonly context: Context
   readonly client: Client
-  readonly network: NetworkClient
+  readonly network: RuleSink
   readonly node: NodeAddresses
   /** The endpoint address of the cluster's DNS. */
-  readonly dnsIp: string | undefined
+  readonly dnsIp?: string | undefined
+  readonly host?: HostNetworkConfig
 }
 
 const networkPolicies = resourceType<NetworkPolicy>('networking.k8s.io/v1', 'networkpolicies', 'NetworkPolicy')
@@ -85,7 +86,7 @@ export function startNftablesProxy(options: NftablesProxyOptions): { inspect(): 
 }
 
 /** `rules()` is undefined until every cache is filled: a partial view would remove rules that a predecessor installed. */
-function followCluster({ context, client, node, dnsIp }: NftablesProxyOptions, changed: () => void) {
+function followCluster({ context, client, node, dnsIp, host }: NftablesProxyOptions, changed: () => void) {
   const informers: { hasSynced(): boolean }[] = []
   function follow<T extends ApiObject>(resource: ResourceType<T>, options?: InformerOptions<T>): Informer<T>['cache'] {
     const informer = createInformer<T>(context, client, resource, options)
@@ -97,12 +98,12 @@ function followCluster({ context, client, node, dnsIp }: NftablesProxyOptions, c
   }
   const serviceCache = follow(services)
   const slices = follow(endpointSlices)
-  const policyCache = follow(networkPolicies)
+  const policyCache = host?.ownsPodNetwork === false ? undefined : follow(networkPolicies)
   const self = follow<Node>(nodes, { select: { fieldSelector: `metadata.name=${node.name}`, metadataOnly: true } })
   let peers: { readonly pods: Informer<Pod>['cache']; readonly namespaces: Informer<Namespace>['cache'] } | undefined
 
   function rules(): NodeRules | undefined {
-    const policies = policyCache.list()
+    const policies = policyCache?.list() ?? []
     // Most clusters have no policy, and their proxies need not watch every pod.
     if (policies.length > 0) peers ??= { pods: follow(pods), namespaces: follow(namespaces, { select: { metadataOnly: true } }) }
     if (!informers.every((informer) => informer.hasSynced())) return undefined
@@ -110,8 +111,14 @@ function followCluster({ context, client, node, dnsIp }: NftablesProxyOptions, c
     const allPods = [...(peers?.pods.list() ?? []), ...(dnsIp ? [dnsPod(dnsIp)] : [])]
     return {
       node,
-      services: serviceRules({ node, zone, services: serviceCache.list(), slices: slices.list() }),
-      policies: policyRules({ node: node.name, policies, pods: allPods, namespaces: peers?.namespaces.list() ?? [] }),
+      services: serviceRules({ node, zone, services: serviceCache.list(), slices: slices.list(), onHost: host !== undefined }),
+      policies: policyRules({
+        node: node.name,
+        podCidr: host?.podCidr,
+        policies,
+        pods: allPods,
+        namespaces: peers?.namespaces.list() ?? [],
+      }),
     }
   }
   return { services: serviceCache, rules }

@@ -14,14 +14,16 @@ import type { PolicyRules } from '../network/protocol.js'
 
 export interface PolicyInput {
   readonly node: string
+  /** Set where CNI names the pods' interfaces. Pods are then identified by their addresses in this range. */
+  readonly podCidr?: string | undefined
   readonly policies: readonly NetworkPolicy[]
   readonly pods: readonly Pod[]
   readonly namespaces: readonly Namespace[]
 }
 
 const directions = [
-  { type: 'Egress', link: 'iifname', peer: 'ip daddr' },
-  { type: 'Ingress', link: 'oifname', peer: 'ip saddr' },
+  { type: 'Egress', link: 'iifname', own: 'ip saddr', peer: 'ip daddr' },
+  { type: 'Ingress', link: 'oifname', own: 'ip daddr', peer: 'ip saddr' },
 ] as const
 type Direction = (typeof directions)[number]
 
@@ -56,7 +58,8 @@ export function policyRules(given: PolicyInput): PolicyRules {
 }
 
 function addDirection(table: NftTable, input: PolicyInput, local: readonly Pod[], direction: Direction): void {
-  const { type, link, peer } = direction
+  const { type, link, own, peer } = direction
+  const { podCidr } = input
   const jumps = new Map<Pod, string[]>()
   for (const policy of input.policies.filter(({ spec }) => spec?.policyTypes?.includes(type))) {
     const { namespace, name } = policy.metadata
@@ -75,13 +78,26 @@ function addDirection(table: NftTable, input: PolicyInput, local: readonly Pod[]
     const ip = addressOf(pod)
     // A pod cannot block itself, even through a Service.
     table.chains[`${type}-${name}`] = { rules: [...(ip ? [`${peer} ${ip} accept`] : []), ...rules, 'drop'] }
-    isolated[`"${name}"`] = `goto ${type}-${name}`
+    const key = podCidr ? ip : `"${name}"`
+    if (key) isolated[key] = `goto ${type}-${name}`
   }
-  table.sets[`${type}-isolated`] = { type: 'ifname : verdict', elements: isolated }
+  table.sets[`${type}-isolated`] = { type: `${podCidr ? 'ipv4_addr' : 'ifname'} : verdict`, elements: isolated }
   table.chains[type] = {
     hook: 'filter hook forward priority 0',
-    rules: ['ct state established,related accept', `${link} vmap @${type}-isolated`],
+    rules: [
+      'ct state established,related accept',
+      ...dropUnknownPods(table, input, direction),
+      `${podCidr ? own : link} vmap @${type}-isolated`,
+    ],
   }
+}
+
+/** A new pod runs before its address is in the API. Until then its policies are unknown, so it gets no traffic. */
+function dropUnknownPods(table: NftTable, { podCidr, policies, pods, node }: PolicyInput, { own }: Direction): string[] {
+  if (!podCidr || policies.length === 0) return []
+  const known = pods.flatMap((pod) => (pod.spec?.nodeName === node && addressOf(pod)) || [])
+  table.sets['known-pods'] = { type: 'ipv4_addr', elements: setOf(known) }
+  return [`${own} ${podCidr} ${own} != @known-pods drop`]
 }
 
 /** One nftables rule for each pair of peer and port. An empty list of either matches everything. */

@@ -13,6 +13,8 @@ export interface ServiceInput {
   readonly zone: string | undefined
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
+  /** On a real host NodePorts are not served on 127.0.0.1, which would need route_localnet. */
+  readonly onHost?: boolean
 }
 
 /** One port of one Service. */
@@ -53,8 +55,8 @@ function baseChains(nodeIp: string): Record<string, NftChain> {
   }
 }
 
-export function serviceRules({ node, zone, services, slices }: ServiceInput): ServiceRules {
-  const builder = new TableBuilder(node)
+export function serviceRules({ node, zone, services, slices, onHost }: ServiceInput): ServiceRules {
+  const builder = new TableBuilder(node, onHost ? [node.ip] : [node.ip, loopback])
   const healthChecks: HealthCheck[] = []
   for (const { service, slices: own } of proxiedServices(services, slices)) {
     const { clusterIP: address = '', ports = [], healthCheckNodePort } = service.spec ?? {}
@@ -79,12 +81,14 @@ class TableBuilder {
   readonly udp: Record<string, readonly string[]> = {}
   readonly published: PublishedPort[] = []
   readonly #node: NodeAddresses
+  readonly #nodePortIPs: readonly string[]
   readonly #frontends: Record<string, string> = {}
   readonly #noEndpoints: Record<string, string> = {}
   readonly #clusterIPs: Record<string, string> = {}
   readonly #hairpins: Record<string, string> = {}
 
-  constructor(node: NodeAddresses) {
+  constructor(node: NodeAddresses, nodePortIPs: readonly string[]) {
+    this.#nodePortIPs = nodePortIPs
     this.#node = node
     this.table = {
       chains: baseChains(node.ip),
@@ -132,7 +136,7 @@ class TableBuilder {
         this.#publish(frontend, ip, port.port, { node: this.#node.name, host: ip, port: port.port })
     }
     if (!port.nodePort) return
-    for (const ip of [this.#node.ip, loopback]) this.#route(frontend, ip, port.nodePort, chain, targets)
+    for (const ip of this.#nodePortIPs) this.#route(frontend, ip, port.nodePort, chain, targets)
     if (targets.length > 0) this.#publish(frontend, loopback, port.nodePort, { host: this.#node.ip, port: port.nodePort })
   }
 

@@ -1,8 +1,10 @@
 /** The NameSockets port on ordinary sockets. */
+
 import { randomInt } from 'node:crypto'
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Server, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../../base/errors.js'
+import { nodeTransport } from '../../../client/drivers/node-kubeconfig.js'
 import type { DnsPorts } from '../actor.js'
 import { type Answer, onlyCode } from '../message.js'
 import type { NameSockets, Query } from '../sockets.js'
@@ -124,4 +126,4 @@ function listenTcp(ip: string, port: number, respond: (bytes: Uint8Array) => Pro
   })
 }
 
-export const dnsPorts: DnsPorts = { sockets: () => createNameSockets() }
+export const dnsPorts: DnsPorts = { transport: nodeTransport, sockets: () => createNameSockets() }

@@ -1,6 +1,7 @@
 /** The real ports of a kubelet, as its configuration asks for them. */
 
 import { networkSocketOf } from '../../../base/network-socket.js'
+import { nodeTransport } from '../../../client/drivers/node-kubeconfig.js'
 import { connectNetwork } from '../../network/drivers/client.js'
 import { loopbackDialer, nodeDialer } from '../../network/drivers/dial.js'
 import { createUserspaceForwarder } from '../../network/drivers/userspace.js'
@@ -28,6 +29,7 @@ export const kubeletPorts: KubeletPorts = {
     if (runtime === 'sim') return createSimulatedProber()
     return createProber(runtime === 'oci' ? nodeDialer(networkSocketOf(socket), node) : loopbackDialer(portMap))
   },
+  transport: nodeTransport,
   createPodKey,
   readManifests,
   listen: async (...parameters) => (await import('./listen.js')).listen(...parameters),

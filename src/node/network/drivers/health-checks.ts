@@ -6,7 +6,7 @@ import type { BindFailure, HealthCheck } from '../protocol.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
 
 /** Returns the function that replaces the checks. Calls must not overlap. */
-export function healthCheckServer(sockets: NamespaceSockets): (checks: readonly HealthCheck[]) => Promise<BindFailure[]> {
+export function healthCheckServer(sockets: Pick<NamespaceSockets, 'listen'>): (checks: readonly HealthCheck[]) => Promise<BindFailure[]> {
   const listeners = new Map<number, Server>()
   let current: readonly HealthCheck[] = []
   const http = createServer(({ socket }, response) => {

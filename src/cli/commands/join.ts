@@ -1,0 +1,69 @@
+/** `troupe join` and `troupe leave`. */
+import { CodedError } from '../../base/errors.js'
+import { type JoinedNode, type JoinOptions, joinCluster, leaveCluster } from '../../join/drivers/join.js'
+import { defaultNodeName } from '../../join/drivers/settings.js'
+import { componentOptions } from '../cluster-options.js'
+import { serveCommands } from '../command-socket.js'
+import { exitCodes } from '../exit-codes.js'
+import { onInterrupt } from '../interrupt.js'
+import { print } from '../output.js'
+import { commandSocket, defaultDataDir, find, register, unregister } from '../registry.js'
+
+interface JoinFlags extends JoinOptions {
+  readonly kubeletArg: readonly string[]
+  readonly timeout?: number
+  readonly json?: boolean
+  readonly quiet?: boolean
+  readonly verbose?: boolean
+}
+
+/** No cluster's name has a dot. */
+const dataDirOf = ({ dataDir, nodeName = defaultNodeName() }: JoinOptions): string => dataDir ?? defaultDataDir(`node.${nodeName}`)
+
+export async function join(flags: JoinFlags, servers: string | undefined): Promise<number> {
+  const { kubeletArg, timeout, json = false, quiet, verbose, ...options } = flags
+  const { signal, stopped } = onInterrupt()
+  const { kubelet } = await componentOptions({ kubeletArg }, {})
+  const node = await joinCluster({
+    ...options,
+    ...(servers !== undefined && { server: servers.split(',') }),
+    ...(timeout !== undefined && { timeoutMs: timeout }),
+    ...(kubelet && { kubelet }),
+    dataDir: dataDirOf(options),
+    signal,
+    onLog({ level, actor, message, fields }) {
+      if (verbose || level === 'warn' || level === 'error' || (!quiet && actor === 'node' && level === 'info'))
+        process.stderr.write(`${actor === 'node' ? '' : `${actor}: `}${message}${fields ? ` ${JSON.stringify(fields)}` : ''}\n`)
+    },
+  })
+  return serve(node, stopped, json).finally(node.stop)
+}
+
+/** Makes the node reachable by `troupe ps`, `kill` and others, until a signal or `troupe down`. */
+async function serve(node: JoinedNode, stopped: Promise<number>, json: boolean): Promise<number> {
+  const { server, dataDir, nodeIp, podCidr, kubeconfigPath: kubeconfig } = node
+  const holder = await find(node.name)
+  const name = holder && holder.dataDir !== dataDir ? `${node.name}-${process.pid}` : node.name
+  const entry = { name, pid: process.pid, server, socket: await commandSocket('node'), kubeconfig, dataDir, startedAt: Date.now() }
+  let down = (): void => {}
+  const askedDown = new Promise<number>((resolve) => (down = () => resolve(exitCodes.ok)))
+  const commands = await serveCommands(entry.socket, node, entry.startedAt, down)
+  await register({ ...entry, ephemeral: false })
+  print(
+    { ...entry, node: node.name, nodeIp, podCidr },
+    json,
+    () => `Node "${node.name}" is Ready. See its actors with "troupe ps --name ${name}".`,
+  )
+  const code = await Promise.race([stopped, askedDown])
+  await unregister(name)
+  await commands.close()
+  return code
+}
+
+export async function leave(options: Pick<JoinOptions, 'dataDir' | 'nodeName'>): Promise<number> {
+  if (options.dataDir && options.nodeName)
+    throw new CodedError('InvalidOption', 'Cannot leave the cluster: give --data-dir or --node-name, not both')
+  const name = await leaveCluster({ dataDir: dataDirOf(options) })
+  process.stderr.write(`Removed node "${name}" from this host. Remove it from the cluster with "kubectl delete node ${name}".\n`)
+  return exitCodes.ok
+}

@@ -1,0 +1,90 @@
+/** What a node needs from its host, and the changes that it makes there. */
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { writeWhole } from '../../cluster/drivers/data-dir.js'
+import { findTool } from '../../kernel/drivers/host-tools.js'
+import { hostNamespace, ip, nft, runIn } from '../../node/network/drivers/commands.js'
+import { writeHostRoutes } from '../../node/network/drivers/host-routes.js'
+import { hostTableNames } from '../../node/network/node-tables.js'
+import type { NodeSettings, StoredNode } from './settings.js'
+
+const cniFile = '10-troupe.conflist'
+const ipamDirIn = (dataDir: string): string => join(dataDir, 'cni')
+
+/** The address from which this host reaches a server. Connecting a UDP socket sends nothing. */
+export async function routeTo(server: string): Promise<{ source: string; isLocal: boolean }> {
+  const socket = createSocket('udp4')
+  try {
+    socket.connect(443, new URL(server).hostname)
+    await once(socket, 'connect')
+    const source = socket.address().address
+    return { source, isLocal: source.startsWith('127.') || source === socket.remoteAddress().address }
+  } catch (error) {
+    throw new CodedError('ServerUnreachable', `no IPv4 route to ${server}: ${messageOf(error)}`, { cause: error })
+  } finally {
+    socket.close()
+  }
+}
+
+/** Changes nothing. Resolves with the runtime's socket, or throws 'RuntimeUnavailable'. */
+export async function checkCriHost({ options, hasProxy, cniConfDir }: NodeSettings, dataDir: string): Promise<string> {
+  const unavailable = (message: string) => new CodedError('RuntimeUnavailable', message)
+  const { probeCri } = await import('../../node/runtime/drivers/cri/probe.js')
+  const { socket } = await probeCri(options.containerRuntimeEndpoint).catch((error) => {
+    throw unavailable(messageOf(error))
+  })
+  const tools = { ip: 'iproute2', nsenter: 'util-linux', ...(hasProxy && { nft: 'nftables', conntrack: 'conntrack' }) }
+  const missing = Object.entries(tools).flatMap(([tool, name]) => (findTool(tool) ? [] : [name]))
+  if (missing.length > 0) throw unavailable(`this host lacks the packages ${missing.join(', ')}`)
+  if (hasProxy)
+    await runIn(hostNamespace, ['nft', 'list', 'tables']).catch((error) => {
+      throw unavailable(`nftables does not work on this host: ${messageOf(error)}`)
+    })
+  if (!cniConfDir) return socket
+  // The runtime uses the first file by name.
+  const [first] = (await readdir(cniConfDir).catch(() => [])).filter((name) => /\.(conf|conflist|json)$/.test(name)).sort()
+  if (first && first < cniFile)
+    throw unavailable(`${join(cniConfDir, first)} configures another pod network. Remove it, or use --pod-network external.`)
+  if (first === cniFile && !(await readFile(join(cniConfDir, first), 'utf8')).includes(JSON.stringify(ipamDirIn(dataDir))))
+    throw unavailable(`${join(cniConfDir, first)} belongs to another node on this host. Run "troupe leave" for it, or remove the file.`)
+  return socket
+}
+
+async function mtuOf(address: string): Promise<number> {
+  const links: { mtu?: number }[] = JSON.parse(await runIn(hostNamespace, ['ip', '-json', 'address', 'show', 'to', address]))
+  // Pods also reach networks that have no jumbo frames.
+  return Math.min(1_500, ...links.flatMap(({ mtu }) => mtu ?? []))
+}
+
+/** ptp instead of a bridge: all pod traffic is routed, so it passes nftables without the br_netfilter module. */
+export async function configureHost({ options, dnsIp }: StoredNode, dataDir: string, nodeIp: string, podCidr: string): Promise<void> {
+  if (dnsIp) await ip(hostNamespace, [`address replace ${dnsIp}/32 dev lo scope host`])
+  if (!options.cniConfDir) return
+  const forwarding = '/proc/sys/net/ipv4/ip_forward'
+  if ((await readFile(forwarding, 'utf8')).trim() !== '1') await writeFile(forwarding, '1')
+  const ipam = { type: 'host-local', dataDir: ipamDirIn(dataDir), ranges: [[{ subnet: podCidr }]], routes: [{ dst: '0.0.0.0/0' }] }
+  const plugins = [
+    { type: 'ptp', mtu: await mtuOf(nodeIp), ipam },
+    { type: 'portmap', capabilities: { portMappings: true } },
+  ]
+  await writeWhole(join(options.cniConfDir, cniFile), `${JSON.stringify({ cniVersion: '0.4.0', name: 'troupe', plugins }, null, 2)}\n`)
+}
+
+/** Removes a cri node's pods, and undoes what configureHost() and the proxy did. Forwarding stays on, since others may need it. */
+export async function resetHost({ options, socket, podSubnet, dnsIp }: StoredNode, dataDir: string): Promise<void> {
+  if (!socket) return
+  const { resetCriNode } = await import('../../node/runtime/drivers/cri/reset.js')
+  await resetCriNode({ socket, node: options.nodeName ?? '', directory: join(dataDir, 'kubelet') })
+  if (dnsIp) await ip(hostNamespace, [`address flush dev lo to ${dnsIp}/32`])
+  if (findTool('nft'))
+    await nft(
+      hostNamespace,
+      Object.values(hostTableNames).map((name) => `add table ip ${name}\ndelete table ip ${name}`),
+    )
+  if (!options.cniConfDir || !podSubnet) return
+  await writeHostRoutes(podSubnet, [])
+  await rm(join(options.cniConfDir, cniFile), { force: true })
+}

@@ -1,0 +1,79 @@
+/** `troupe/join`: runs one node of a cluster in this process. See docs/guides/join.md. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { ApiError } from '../../api/meta/status.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { describeActors, killActor } from '../../cluster/actor-info.js'
+import { openDataDir } from '../../cluster/drivers/data-dir.js'
+import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { requireRealTimers } from '../../kernel/thread/real-time.js'
+import type { JoinedNode, JoinOptions } from '../types.js'
+import { kubeconfigIn } from './credentials.js'
+import { resetHost } from './host.js'
+import { NodeLifecycle, readStoredNode, type StartedNode } from './lifecycle.js'
+import { checkJoinOptions } from './settings.js'
+
+export type { JoinedNode, JoinOptions } from '../types.js'
+
+/** Joins a cluster, or restarts the node in `dataDir`, and resolves when the node is Ready. Rejects with a CodedError. */
+export async function joinCluster(options: JoinOptions = {}): Promise<JoinedNode> {
+  requireRealTimers()
+  const lifecycle = new NodeLifecycle(options)
+  // A caller who wants the error gets it from stop().
+  const stopQuietly = () => lifecycle.stop().catch(() => {})
+  try {
+    checkJoinOptions(options)
+    if (options.signal?.aborted) throw new CodedError('Aborted', 'aborted')
+    options.signal?.addEventListener('abort', stopQuietly, { once: true })
+    return nodeOf(lifecycle, await lifecycle.start())
+  } catch (error) {
+    await stopQuietly()
+    const code = error instanceof ApiError ? 'JoinRefused' : error instanceof CodedError ? error.code : 'StartFailed'
+    const name = lifecycle.registeredAs
+    const next = options.dataDir ? 'Join again to continue, or undo it with "troupe leave" and' : 'Remove it with'
+    const remains = name ? `\nThe Node is registered. ${next} "kubectl delete node ${name}".` : ''
+    const details = error instanceof CodedError ? error.details : undefined
+    throw new CodedError(code, `Cannot join the cluster: ${messageOf(error)}${remains}`, { cause: error, details })
+  }
+}
+
+function nodeOf(lifecycle: NodeLifecycle, { plan, supervisor, credentials }: StartedNode): JoinedNode {
+  const { settings, nodeIp, podCidr, dataDir } = plan
+  return {
+    name: settings.name,
+    nodeIp,
+    podCidr,
+    dataDir,
+    kubeconfigPath: kubeconfigIn(dataDir),
+    get server() {
+      return credentials.transport.server()
+    },
+    get state() {
+      return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state
+    },
+    actors: () => describeActors(supervisor),
+    kill: (name) => killActor(supervisor, name),
+    journal: (query) => lifecycle.journal.read(query),
+    stop: () => lifecycle.stop(),
+    [Symbol.asyncDispose]: () => lifecycle.stop(),
+  }
+}
+
+/**
+ * Removes a stopped node's pods, network configuration and data directory from this host, and resolves with the node's name.
+ * Its Node object stays until an administrator deletes it.
+ */
+export async function leaveCluster({ dataDir: path }: { readonly dataDir: string }): Promise<string> {
+  const noNode = new CodedError('DataDirUnusable', `Cannot leave the cluster: ${path} is not the data directory of a node`)
+  if (!existsSync(join(path, 'state.json'))) throw noNode
+  const dataDir = await openDataDir(path)
+  try {
+    const stored = await readStoredNode(dataDir)
+    if (!stored?.options.nodeName) throw noNode
+    await resetHost(stored, dataDir.path)
+    await removeTree(dataDir.path)
+    return stored.options.nodeName
+  } finally {
+    await dataDir.release()
+  }
+}

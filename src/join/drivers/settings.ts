@@ -1,0 +1,122 @@
+/** Checks the options of a join, and fills in those that the data directory remembers and the defaults. */
+import { isIPv4 } from 'node:net'
+import { hostname } from 'node:os'
+import { resolve } from 'node:path'
+import { isDns1123Subdomain, isLabelValue } from '../../api/validation/names.js'
+import { CodedError } from '../../base/errors.js'
+import type { KubeletSettings } from '../../cluster/arguments/kubelet-settings.js'
+import type { JoinOptions, NodeOptions } from '../types.js'
+
+/** The `node` field of the data directory's state.json. It is written just before the Node is created. */
+export interface StoredNode {
+  readonly id: string
+  readonly options: NodeOptions
+  /** What leaving must remove from the host. */
+  readonly podSubnet?: string | undefined
+  readonly dnsIp?: string | undefined
+  readonly socket?: string | undefined
+  /** The process runtime's share of the loopback addresses. */
+  readonly loopback?: number | undefined
+}
+
+export interface NodeSettings {
+  readonly options: NodeOptions
+  readonly servers: readonly string[]
+  readonly name: string
+  readonly runtime: NonNullable<NodeOptions['runtime']>
+  /** Present if Troupe provides the pod network. */
+  readonly cniConfDir: string | undefined
+  readonly kubeletPort: number
+  readonly hasProxy: boolean
+}
+
+const invalid = (option: string, message: string) => new CodedError('InvalidOption', `${option} ${message}`, { details: { option } })
+
+export const defaultNodeName = (): string => hostname().toLowerCase()
+
+function serverUrl(text: string): string | undefined {
+  const full = text.includes('://') ? text : `https://${text}`
+  const url = URL.canParse(full) ? new URL(full) : undefined
+  return url?.protocol === 'https:' && url.href === `${url.origin}/` ? url.origin : undefined
+}
+
+type Test = (value: unknown) => boolean
+const text =
+  (test: (value: string) => unknown = Boolean): Test =>
+  (value) =>
+    typeof value === 'string' && Boolean(test(value))
+const between =
+  (min: number, max: number): Test =>
+  (value) =>
+    Number.isInteger(value) && Number(value) >= min && Number(value) <= max
+
+/** Messages never repeat the value, which may be a secret. */
+const formats: Readonly<Record<keyof JoinOptions, readonly [string, Test]>> = {
+  server: ['https://HOST:PORT', (value) => [value].flat().every(text(serverUrl))],
+  token: ['6 letters or digits, a dot, and 16 more', text((value) => /^[a-z0-9]{6}\.[a-z0-9]{16}$/.test(value))],
+  caCertHash: ['"sha256:" and 64 hexadecimal digits', text((value) => /^sha256:[0-9a-f]{64}$/i.test(value))],
+  nodeName: [
+    'a lower-case DNS name of at most 63 characters',
+    text((value) => !isDns1123Subdomain(value).length && !isLabelValue(value).length),
+  ],
+  nodeIp: ['an IPv4 address of this host', text((value) => isIPv4(value) && value !== '0.0.0.0')],
+  runtime: [
+    'cri, process or sim (the network of the oci runtime is private to one process)',
+    text((value) => /^(cri|process|sim)$/.test(value)),
+  ],
+  containerRuntimeEndpoint: ['unix:///PATH', text()],
+  podNetwork: ['routes or external', (value) => value === 'routes' || value === 'external'],
+  cniConfDir: ['a path', text()],
+  dataDir: ['a path', text()],
+  kubeletPort: ['from 0 to 65535', between(0, 65_535)],
+  timeoutMs: ['from 1 ms to 24 days', between(1, 24 * 86_400_000)],
+  disable: ['a list with only "proxy"', (value) => Array.isArray(value) && value.every((name) => name === 'proxy')],
+  kubelet: ["an object of the kubelet's flags", (value) => typeof value === 'object'],
+  signal: ['an AbortSignal', (value) => 'throwIfAborted' in Object(value)],
+  onLog: ['a function', (value) => typeof value === 'function'],
+}
+
+export function checkJoinOptions(options: JoinOptions): void {
+  for (const [option, value] of Object.entries(options)) {
+    if (!Object.hasOwn(formats, option)) throw invalid(option, `is not an option; there are ${Object.keys(formats).join(', ')}`)
+    const [expected, test] = formats[option as keyof JoinOptions]
+    if (value !== undefined && !test(value)) throw invalid(option, `must be ${expected}`)
+  }
+  if (options.token && !options.caCertHash) throw invalid('caCertHash', '(--ca-cert-hash) is required with a token')
+}
+
+const notStored = ['token', 'caCertHash', 'dataDir', 'timeoutMs', 'signal', 'onLog']
+
+export function resolveSettings(given: JoinOptions, stored?: NodeOptions): NodeSettings {
+  const changes = Object.entries(given).filter(([option, value]) => value !== undefined && !notStored.includes(option))
+  const merged: NodeOptions = { ...stored, ...Object.fromEntries(changes) }
+  const { server = [], nodeName = defaultNodeName(), runtime = 'cri', podNetwork = 'routes' } = merged
+  const isCri = runtime === 'cri'
+  const cniConfDir = isCri && podNetwork === 'routes' ? resolve(merged.cniConfDir ?? '/etc/cni/net.d') : undefined
+  const options: NodeOptions = { ...merged, nodeName, runtime, ...(isCri && { podNetwork }), ...(cniConfDir && { cniConfDir }) }
+  checkJoinOptions(options)
+  for (const option of ['nodeName', 'runtime', 'podNetwork', 'cniConfDir'] as const)
+    if (stored?.[option] && stored[option] !== options[option])
+      throw invalid(option, `cannot change from "${stored[option]}". Run "troupe leave", or use another data directory.`)
+  for (const option of ['containerRuntimeEndpoint', 'podNetwork', 'cniConfDir'] as const)
+    if (!isCri && merged[option]) throw invalid(option, 'applies only to the cri runtime')
+  if (merged.cniConfDir && !cniConfDir) throw invalid('cniConfDir', 'does not apply to an external pod network')
+  if (merged.nodeIp && runtime === 'process') throw invalid('nodeIp', 'does not apply to the process runtime')
+  const hasProxy = !merged.disable?.includes('proxy')
+  if (!hasProxy && cniConfDir) throw invalid('disable', 'needs --pod-network external, because the proxy also keeps the routes')
+  const servers = [server].flat().flatMap((one) => serverUrl(one) ?? [])
+  if (servers.length === 0 || !(stored || given.token))
+    throw invalid(
+      servers.length ? 'token' : 'server',
+      'is required: this data directory has not joined yet. Use "troupe token create --print-join-command".',
+    )
+  return { options, servers, name: nodeName, runtime, cniConfDir, hasProxy, kubeletPort: merged.kubeletPort ?? (isCri ? 10_250 : 0) }
+}
+
+/** The flag tables are loaded only when a flag is given. */
+export async function readKubeletFlags({ kubelet }: NodeOptions): Promise<KubeletSettings> {
+  if (!kubelet) return {}
+  const { componentSettings } = await import('../../cluster/arguments/settings.js')
+  const { readArgumentFile } = await import('../../cluster/drivers/argument-files.js')
+  return componentSettings({ kubelet }, { read: readArgumentFile, simulated: true, controllers: [] }).kubelet
+}
