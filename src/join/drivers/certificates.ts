@@ -1,5 +1,5 @@
 /** Obtains a node's certificates by CertificateSigningRequest, and renews them. Each has a new key, which stays on the host. */
-import { generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto'
+import { generateKeyPairSync, randomBytes, randomInt, sign, X509Certificate } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { kubeletServerName } from '../../api/meta/joined-nodes.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -92,7 +92,7 @@ export interface Rotation {
 /** Renews after 70 to 90% of each certificate's life, as the kubelet does. Resolves when the signal is aborted. */
 export async function rotate({ usage, cert, renew }: Rotation, log: Pick<Logger, 'info' | 'warn'>, signal: AbortSignal): Promise<void> {
   let expiry = expiryOf(cert)
-  const dueFrom = (start: number) => start + (expiry - start) * (0.7 + 0.2 * Math.random())
+  const dueFrom = (start: number) => start + (expiry - start) * (randomInt(700, 900) / 1_000)
   let due = dueFrom(startOf(cert))
   let failures = 0
   while (!signal.aborted)

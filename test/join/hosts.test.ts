@@ -1,0 +1,115 @@
+/** A control plane and two containerd workers, each in its own namespaces. */
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { createServer } from 'node:http'
+import t from 'tap'
+import { apiOf, startCluster, until } from '../support/cluster.js'
+import { missingContainerd, startContainerd } from '../support/containerd.js'
+import { bridgeAddress, enterHostNetwork, startHost } from '../support/hosts.js'
+import { joinArguments, joinHost, webPod, webService } from '../support/join.js'
+
+await enterHostNetwork(missingContainerd)
+t.setTimeout(300_000)
+const [one, two] = await Promise.all([startHost('one'), startHost('two')])
+t.teardown(() => Promise.all([one.kill(), two.kill()]))
+const [cluster, containerd] = await Promise.all([startCluster(t, { advertiseAddress: bridgeAddress, replicas: 1 }), startContainerd(two), startContainerd(one)])
+const { client } = cluster
+const api = apiOf(cluster.kubeconfig)
+t.teardown(api.close)
+const args = joinArguments(await cluster.tokens.create())
+
+const sh = async (pod, script) => (await client.exec(`pod/${pod}`, ['sh', '-c', script])).stdout
+const get = (pod, target) => sh(pod, `timeout 3 wget -qO- http://${target}`)
+const eventually = (pod, target) => until(`${pod} reaches ${target}`, async () => (await get(pod, target)) || undefined, 60_000)
+const ipOf = async (pod) => (await cluster.waitFor(`pod/${pod}`, 'Ready', { timeoutMs: 90_000 })).status.podIP
+let worker
+
+await t.test("another network's CNI configuration stops a join before it changes anything", async (t) => {
+  await one.ok('mkdir other; echo {} >other/05-other.conflist')
+  t.match(await one.troupe(['join', ...args, '--cni-conf-dir', 'other']).exited, { code: 5, stderr: /05-other.conflist configures another/ })
+  t.same(await client.list('nodes'), [])
+  t.equal(await one.ok('nft list tables'), '')
+})
+
+await t.test('pods on two hosts reach each other without NAT', async (t) => {
+  ;[worker] = await Promise.all([joinHost(two, args), joinHost(one, args)])
+  await cluster.apply([webPod('a', 'one'), webPod('b', 'two'), webService('b')])
+  t.equal(await eventually('a', `${await ipOf('b')}:8080`), 'b')
+  t.match(await client.logs('pod/b'), `${await ipOf('a')}:`)
+})
+
+await t.test('Services and DNS work from pods, hosts and outside', async (t) => {
+  const { clusterIP, ports } = (await client.get('service/b')).spec
+  t.equal(await eventually('a', clusterIP), 'b')
+  t.equal(await eventually('b', clusterIP), 'b', 'hairpin')
+  for (const pod of ['a', 'b']) t.match(await sh(pod, 'nslookup b.default.svc.cluster.local'), clusterIP)
+  t.equal(await one.ok(`busybox wget -qO- http://${clusterIP}`), 'b')
+  t.equal(await (await fetch(`http://${one.address}:${ports[0].nodePort}`)).text(), 'b', 'NodePort of the other node')
+  t.equal(await sh('a', 'nc -w 5 $KUBERNETES_SERVICE_HOST 443 -e true && printf open'), 'open')
+  t.equal((await api.request('GET', '/api/v1/namespaces/default/services/b:80/proxy/')).text, 'b', 'the API server reaches pods')
+})
+
+await t.test("traffic that leaves the cluster has the node's address", async (t) => {
+  const outside = createServer(({ socket }, response) => response.end(socket.remoteAddress)).listen(8000, bridgeAddress)
+  t.teardown(() => outside.close())
+  await once(outside, 'listening')
+  t.equal(await eventually('a', `${bridgeAddress}:8000`), one.address)
+})
+
+await t.test('a worker listens on no wildcard address', async (t) => {
+  const addresses = (await one.ok('ss -Hlntu')).trim().split('\n').map((line) => line.split(/\s+/)[4])
+  t.same([...new Set(addresses.filter((address) => !address.startsWith('127.')))].sort(), ['10.244.0.10:10053', `${one.address}:10250`])
+})
+
+await t.test('NetworkPolicy applies across hosts, and from the first packet of a new pod', async (t) => {
+  const target = `${await ipOf('b')}:8080`
+  const policy = (app, rules) => ({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: app }, spec: { podSelector: { matchLabels: { app } }, ...rules } })
+  const policies = [policy('early', { policyTypes: ['Egress'] }), policy('b', { ingress: [{ from: [{ podSelector: { matchLabels: { trusted: 'yes' } } }] }] })]
+  await cluster.apply(policies)
+  await until('a is blocked', async () => (await get('a', target)) === '')
+  await client.patch('pod/a', { metadata: { labels: { trusted: 'yes' } } })
+  t.equal(await eventually('a', target), 'b')
+  const early = webPod('early', 'two')
+  early.spec.restartPolicy = 'Never'
+  early.spec.containers[0].command = ['sh', '-c', `timeout 2 wget -qO- http://${await ipOf('a')}:8080 2>&- || printf blocked`]
+  await cluster.apply(early)
+  await cluster.waitFor('pod/early', 'Succeeded')
+  t.match(await client.logs('pod/early'), 'blocked')
+  await cluster.delete(policies)
+})
+
+await t.test('actors are supervised, and lost rules and routes come back', async (t) => {
+  const troupe = async (...words) => (await two.troupe([...words, '--name', 'two']).exited).stdout
+  await one.ok('nft flush ruleset; ip route flush proto 84')
+  for (const actor of ['kubelet-two', 'proxy-two', 'dns']) await troupe('kill', actor)
+  await until('restarts', async () => JSON.parse(await troupe('ps', '--json')).every(({ state, restarts }) => state === 'running' && restarts === 1))
+  await cluster.apply(webService('a'))
+  t.equal(await eventually('b', (await client.get('service/a')).spec.clusterIP), 'a')
+  t.equal(await eventually('a', (await client.get('service/b')).spec.clusterIP), 'b')
+})
+
+await t.test("pods outlive the node's process, and return after a reboot", async (t) => {
+  const { clusterIP } = (await client.get('service/b')).spec
+  worker.kill('SIGKILL')
+  await worker.exited
+  t.equal(await eventually('a', clusterIP), 'b')
+  await joinHost(two)
+  await eventually('b', clusterIP)
+  t.equal((await client.get('pod/b')).status.containerStatuses[0].restartCount, 0)
+  await two.kill()
+  await two.boot()
+  await containerd.start()
+  await joinHost(two)
+  t.equal(await eventually('a', clusterIP), 'b')
+})
+
+await t.test('leave removes the node from its host', async (t) => {
+  t.match(await two.troupe(['leave']).exited, { code: 5, stderr: /is using it/ })
+  await two.troupe(['down', '--name', 'two']).exited
+  t.match(await two.troupe(['leave']).exited, { code: 0 })
+  t.notMatch(await two.ok('nft list tables; ip route; ip address; ls /etc/cni/net.d'), /troupe|10\.244\./)
+  t.equal(await containerd.ctr(['containers', 'list', '-q']), '')
+  t.notOk(existsSync(`${two.dir}/.local/share/troupe/node.two`))
+  await client.delete('node/two')
+  await until('the route is gone', async () => (await one.ok('ip route show proto 84')) === '')
+})
