@@ -16,6 +16,7 @@ const benchmarks = [
   'scheduling',
   'scale',
   'quota',
+  'join',
   'recovery',
   'recovery-targets',
   'sim',

@@ -12,7 +12,11 @@ await enterHostNetwork(missingContainerd)
 t.setTimeout(300_000)
 const [one, two] = await Promise.all([startHost('one'), startHost('two')])
 t.teardown(() => Promise.all([one.kill(), two.kill()]))
-const [cluster, containerd] = await Promise.all([startCluster(t, { advertiseAddress: bridgeAddress, replicas: 1 }), startContainerd(two), startContainerd(one)])
+const [cluster, containerd] = await Promise.all([
+  startCluster(t, { advertiseAddress: bridgeAddress, replicas: 1 }),
+  startContainerd(two),
+  startContainerd(one),
+])
 const { client } = cluster
 const api = apiOf(cluster.kubeconfig)
 t.teardown(api.close)
@@ -26,7 +30,10 @@ let worker
 
 await t.test("another network's CNI configuration stops a join before it changes anything", async (t) => {
   await one.ok('mkdir other; echo {} >other/05-other.conflist')
-  t.match(await one.troupe(['join', ...args, '--cni-conf-dir', 'other']).exited, { code: 5, stderr: /05-other.conflist configures another/ })
+  t.match(await one.troupe(['join', ...args, '--cni-conf-dir', 'other']).exited, {
+    code: 5,
+    stderr: /05-other.conflist configures another/,
+  })
   t.same(await client.list('nodes'), [])
   t.equal(await one.ok('nft list tables'), '')
 })
@@ -57,14 +64,25 @@ await t.test("traffic that leaves the cluster has the node's address", async (t)
 })
 
 await t.test('a worker listens on no wildcard address', async (t) => {
-  const addresses = (await one.ok('ss -Hlntu')).trim().split('\n').map((line) => line.split(/\s+/)[4])
+  const addresses = (await one.ok('ss -Hlntu'))
+    .trim()
+    .split('\n')
+    .map((line) => line.split(/\s+/)[4])
   t.same([...new Set(addresses.filter((address) => !address.startsWith('127.')))].sort(), ['10.244.0.10:10053', `${one.address}:10250`])
 })
 
 await t.test('NetworkPolicy applies across hosts, and from the first packet of a new pod', async (t) => {
   const target = `${await ipOf('b')}:8080`
-  const policy = (app, rules) => ({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: app }, spec: { podSelector: { matchLabels: { app } }, ...rules } })
-  const policies = [policy('early', { policyTypes: ['Egress'] }), policy('b', { ingress: [{ from: [{ podSelector: { matchLabels: { trusted: 'yes' } } }] }] })]
+  const policy = (app, rules) => ({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: app },
+    spec: { podSelector: { matchLabels: { app } }, ...rules },
+  })
+  const policies = [
+    policy('early', { policyTypes: ['Egress'] }),
+    policy('b', { ingress: [{ from: [{ podSelector: { matchLabels: { trusted: 'yes' } } }] }] }),
+  ]
   await cluster.apply(policies)
   await until('a is blocked', async () => (await get('a', target)) === '')
   await client.patch('pod/a', { metadata: { labels: { trusted: 'yes' } } })
@@ -82,7 +100,9 @@ await t.test('actors are supervised, and lost rules and routes come back', async
   const troupe = async (...words) => (await two.troupe([...words, '--name', 'two']).exited).stdout
   await one.ok('nft flush ruleset; ip route flush proto 84')
   for (const actor of ['kubelet-two', 'proxy-two', 'dns']) await troupe('kill', actor)
-  await until('restarts', async () => JSON.parse(await troupe('ps', '--json')).every(({ state, restarts }) => state === 'running' && restarts === 1))
+  await until('restarts', async () =>
+    JSON.parse(await troupe('ps', '--json')).every(({ state, restarts }) => state === 'running' && restarts === 1),
+  )
   await cluster.apply(webService('a'))
   t.equal(await eventually('b', (await client.get('service/a')).spec.clusterIP), 'a')
   t.equal(await eventually('a', (await client.get('service/b')).spec.clusterIP), 'b')

@@ -10,11 +10,24 @@ import { apiOf, startCluster, until } from '../support/cluster.js'
 t.setTimeout(200_000)
 const dataDir = mkdtempSync(join(tmpdir(), 'join-'))
 t.teardown(() => rmSync(dataDir, { recursive: true }))
-const cluster = await startCluster(t, { nodes: 0, runtime: 'sim', replicas: 1, kubeControllerManager: { 'cluster-signing-duration': '20s' } })
+const cluster = await startCluster(t, {
+  nodes: 0,
+  runtime: 'sim',
+  replicas: 1,
+  kubeControllerManager: { 'cluster-signing-duration': '20s' },
+})
 const { server, token, caCertHash } = await cluster.tokens.create()
 const renewals = []
 const files = ['kubelet.conf', 'kubelet-server.pem'].map((name) => join(dataDir, name))
-const node = await joinCluster({ server, token, caCertHash, dataDir, nodeName: 'n', runtime: 'sim', onLog: ({ message }) => renewals.push(message) })
+const node = await joinCluster({
+  server,
+  token,
+  caCertHash,
+  dataDir,
+  nodeName: 'n',
+  runtime: 'sim',
+  onLog: ({ message }) => renewals.push(message),
+})
 t.teardown(node.stop)
 await until('the first renewals', () => ['client', 'server'].every((usage) => renewals.includes(`Renewed the ${usage} certificate`)))
 const old = files.map((file) => readFileSync(file, 'utf8'))
@@ -24,7 +37,12 @@ await t.test('a node outlives its certificates without restarting an actor', asy
   await until('expiry', () => Date.now() > expiry + 1_000)
   // New connections, so that certificates are verified again.
   await cluster.restart('apiserver')
-  await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { nodeName: 'n', containers: [{ name: 'c', image: 'busybox' }] } })
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'p' },
+    spec: { nodeName: 'n', containers: [{ name: 'c', image: 'busybox' }] },
+  })
   await cluster.waitFor('pod/p', 'Ready')
   const api = apiOf(cluster.kubeconfig)
   t.teardown(api.close)
