@@ -8,6 +8,7 @@
  */
 
 export type { ClusterLogs, CollectedLog, LogQuery, LogSearchResult } from './addons/logs/protocol.js'
+export type { CloudInstance } from './addons/cloud/protocol.js'
 export { CodedError } from './base/errors.js'
 export type { LogRecord } from './base/log.js'
 export type { Fault, FaultType } from './chaos/catalogue.js'
@@ -33,7 +34,7 @@ export type { ObjectEvent } from './cluster/testing/list-watch.js'
 export type { CallOptions, ManifestSource, NamespaceOptions } from './cluster/testing/options.js'
 export type { ExecOptions, ExecResult, LogOptions } from './cluster/testing/pod-streams.js'
 export type { PortForward } from './cluster/testing/port-forward.js'
-export type { Checkpoint, ClusterClock, ClusterNodes, NodeOptions } from './cluster/testing/types.js'
+export type { Checkpoint, ClusterClock, ClusterCloud, ClusterNodes, NodeOptions } from './cluster/testing/types.js'
 export type { WaitCondition } from './cluster/testing/wait.js'
 export type { ClusterWebhooks, WebhookServing } from './cluster/testing/webhooks.js'
 export type { ClusterTokens, CreatedToken, TokenInfo, TokenOptions } from './cluster/token-types.js'

@@ -34,6 +34,8 @@ function controlsOf(cluster: Cluster) {
     'token-list': (options: CallOptions) => cluster.tokens.list(options),
     'token-delete': ({ name, ...options }: Named) => cluster.tokens.delete(name, options),
     search: (query: LogQuery) => cluster.logs.search(query),
+    'instance-list': () => cluster.cloud.instances(),
+    'instance-delete': ({ name, ...options }: Named) => cluster.cloud.deleteInstance(name, options),
     'node-list': () => cluster.nodes.list(),
     'node-add': (options: NodeOptions) => cluster.nodes.add(options),
     'node-stop': ({ name, ...options }: Named) => cluster.nodes.stop(name, options),

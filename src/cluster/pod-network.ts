@@ -2,7 +2,7 @@
 import { type Cidr, cidrContains, formatIp, parseCidr } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
 import { networkSocketOf } from '../base/network-socket.js'
-import type { PodNetworkConfig } from '../node/network/protocol.js'
+import type { PodNetworkConfig, PodRoute } from '../node/network/protocol.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 
@@ -127,6 +127,11 @@ export function apiServerNetwork(settings: ClusterSettings, around: Endpoints): 
     ...(dns ? { nameServer: { ip: dns.ip, port: 53 } } : {}),
     ...(hasProxies ? {} : unenforced('while the proxies are disabled')),
   }
+}
+
+/** How an actor reaches pods. Undefined where it can dial their addresses. */
+export function podRouteOf(settings: ClusterSettings, around: Endpoints): PodRoute | undefined {
+  return (apiServerNetwork(settings, around) as { readonly podNetwork?: PodRoute }).podNetwork
 }
 
 /** Additions to a proxy's configuration. */

@@ -53,7 +53,12 @@ export const layers: Readonly<Record<string, Layer>> = {
   addons: {
     may: ['base', 'telemetry', 'kernel', 'api', 'client'],
     faces: ['apiserver', 'node'],
-    also: ['^src/controllers/framework/', '^src/store/disk[.]ts$', '^src/cluster/(options|topology)[.]ts$'],
+    also: [
+      '^src/controllers/framework/',
+      '^src/cluster/(options|topology|leader-election|pod-network)[.]ts$',
+      '^src/node/proxy/endpoints[.]ts$',
+      '^src/store/disk[.]ts$',
+    ],
   },
   // What a run's messages are turned into for people who study them; it reads what actors leave behind and runs none.
   trace: { may: ['base', 'telemetry', 'kernel'] },

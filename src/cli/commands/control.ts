@@ -1,4 +1,4 @@
-/** `troupe checkpoint`, `reset`, `clock` and `node`. */
+/** `troupe checkpoint`, `reset`, `clock`, `node` and `instance`. */
 import { type Controls, sendControl } from '../control-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
@@ -68,4 +68,19 @@ export async function addNode(options: AddOptions, name: string | undefined): Pr
 export async function changeNode(options: ControlOptions, verb: 'stop' | 'start' | 'remove', name: string): Promise<number> {
   await send(options, `node-${verb}`, { name })
   return done(`Node "${name}" is ${{ stop: 'stopped', start: 'ready', remove: 'removed' }[verb]}`)
+}
+
+export async function listInstances(options: ControlOptions): Promise<number> {
+  print(await send(options, 'instance-list'), options.json === true, (instances) =>
+    table(
+      ['NAME', 'STATE', 'ZONE', 'ADDRESS', 'POD-CIDR'],
+      instances.map(({ name, state, zone, address, podCidr }) => [name, state, zone, address, podCidr]),
+    ),
+  )
+  return exitCodes.ok
+}
+
+export async function deleteInstance(options: ControlOptions, name: string): Promise<number> {
+  await send(options, 'instance-delete', { name })
+  return done(`Instance "${name}" is deleted`)
 }

@@ -31,6 +31,16 @@ export function addControl(program: Command, run: Run): void {
     .option('--json', 'Print JSON')
     .action((by: string, options) => run(async () => (await load()).clock(options, by)))
   addNodeCommands(program.command('node').description('Add, stop, start and remove nodes'), run)
+  addInstanceCommands(program.command('instance').description('List and delete the machines of the cloud add-on'), run)
+}
+
+function addInstanceCommands(instance: Command, run: Run): void {
+  reading(instance, 'list', 'List instances with their state and zone')
+    .option('--json', 'Print JSON')
+    .action((options) => run(async () => (await load()).listInstances(options)))
+  changing(instance, 'delete', 'Destroy an instance; the cloud add-on then deletes its Node')
+    .argument('<instance>', 'Instance name')
+    .action((name: string, options) => run(async () => (await load()).deleteInstance(options, name)))
 }
 
 function addNodeCommands(node: Command, run: Run): void {

@@ -25,6 +25,7 @@ export function readInitialState(bootstrap: Bootstrap, signal: AbortSignal): Pro
     return {
       'serviceaccount-controller': inEveryNamespace('serviceaccounts', 'default'),
       'root-ca-certificate-publisher-controller': inEveryNamespace('configmaps', 'kube-root-ca.crt'),
+      'cloud-addon': nodes.every(({ spec }) => spec.providerID),
       'node-lifecycle-controller': nodes.every(
         ({ spec }) => !spec.taints?.some(({ key }: { key: string }) => key === 'node.kubernetes.io/not-ready'),
       ),

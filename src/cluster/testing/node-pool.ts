@@ -14,12 +14,16 @@ export interface PoolNode {
   readonly number: number
   /** Additions to the kubelet's configuration. Present only for an added node. */
   readonly kubelet?: object
+  /** From the labels of an added node. */
+  readonly zone?: string | undefined
   readonly running: boolean
 }
 
 const actorsOf = (name: string): string => `${name}-actors`
 
 export class NodePool {
+  /** Awaited after each change to list(). */
+  onChange = async (): Promise<void> => {}
   readonly #cluster: Started
   readonly #nodes = new Map<string, PoolNode>()
 
@@ -77,6 +81,7 @@ export class NodePool {
     if (known?.running) return
     this.#nodes.set(node.name, { ...node, running: true })
     if (!known) await this.#save()
+    await this.onChange()
     await (this.#hasActors(node.name) ? supervisor.restart(actorsOf(node.name)) : supervisor.startChild('nodes', this.#specOf(node)))
   }
 
@@ -92,6 +97,7 @@ export class NodePool {
     }
     await supervisor.stopChild(actorsOf(name))
     this.#nodes.set(name, { ...node, running: false })
+    await this.onChange()
   }
 
   async remove(name: string): Promise<void> {
@@ -99,6 +105,7 @@ export class NodePool {
     if (this.#hasActors(name)) await this.#cluster.supervisor.removeChild(actorsOf(name))
     this.#nodes.delete(name)
     await this.#save()
+    await this.onChange()
   }
 
   /** Stops or removes every node that does not run in `wanted`. Returns the names of those that still have to be started. */
@@ -111,7 +118,7 @@ export class NodePool {
     }
     const missing = wanted.filter(({ name }) => !this.#nodes.has(name))
     for (const node of missing) this.#nodes.set(node.name, { ...node, running: false })
-    if (missing.length > 0) await this.#save()
+    if (missing.length > 0) await this.#save().then(this.onChange)
     return wanted.filter(({ name, running }) => running && !this.get(name).running).map(({ name }) => name)
   }
 

@@ -1,4 +1,5 @@
 /** cluster.nodes. */
+import { zoneLabel } from '../../addons/cloud/protocol.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Node, Taint } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
@@ -12,7 +13,7 @@ import type { NodePool } from './node-pool.js'
 import type { ClusterClock, ClusterNodes, NodeOptions } from './types.js'
 import { watchUntil } from './wait.js'
 
-interface Parts {
+export interface Parts {
   readonly connection: Connection
   readonly pool: NodePool
   readonly settings: ClusterSettings
@@ -77,7 +78,13 @@ async function add(parts: Parts, options: NodeOptions, signal: AbortSignal): Pro
     { signal },
   )
   const own = Object.entries(labels).filter(([key]) => kubeletLabel.test(key) || common?.labels?.[key] !== undefined)
-  await pool.start({ name, number, running: true, kubelet: { capacity, labels: { ...common?.labels, ...Object.fromEntries(own) } } })
+  await pool.start({
+    name,
+    number,
+    running: true,
+    zone: labels[zoneLabel],
+    kubelet: { capacity, labels: { ...common?.labels, ...Object.fromEntries(own) } },
+  })
   return untilSchedulable(parts, name, signal)
 }
 
@@ -130,7 +137,7 @@ const podsOn = async (connection: Connection, node: string, signal: AbortSignal)
   (await listAll(connection, pods, { fieldSelector: `spec.nodeName=${node}`, signal })).items
 
 /** Writes now what the node lifecycle controller would write after its grace period, which clock.advance() does not shorten. */
-async function markUnreachable({ connection, settings, clock }: Parts, name: string, signal: AbortSignal): Promise<void> {
+export async function markUnreachable({ connection, settings, clock }: Parts, name: string, signal: AbortSignal): Promise<void> {
   const { client } = connection
   const now = formatTime(clock.now().getTime())
   const unknown = {

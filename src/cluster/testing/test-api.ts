@@ -7,6 +7,7 @@ import { type ApplyOptions, applyObjects, deleteObjects } from './apply.js'
 import { Checkpoints } from './checkpoints.js'
 import { createClusterClient } from './client.js'
 import { createClusterClock } from './clock.js'
+import { createCloud } from './cloud.js'
 import { Connection } from './connection.js'
 import { kubeconfigFor } from './credentials.js'
 import { describeCluster } from './diagnostics.js'
@@ -36,6 +37,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
 
   const atStart = { timeoutMs: cluster.startTimeoutMs }
   await pool.resume()
+  const cloud = await createCloud(cluster, { connection, pool, settings, clock })
   cluster.nodeControl.usePool(pool)
   await apply(manifests, atStart)
   await connection.call('save the initial checkpoint', atStart, async (signal) => {
@@ -57,6 +59,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
       list: async (options) => (await tokens()).listTokens(connection, options),
       delete: async (token, options) => (await tokens()).deleteToken(connection, token, options),
     },
+    cloud,
     // Queued, so that the roles admin, edit and view have their rules by then.
     kubeconfigFor: (identity, options = {}) =>
       connection.exclusive('create a kubeconfig', options, (signal) => kubeconfigFor(connection, cluster, identity, signal)),

@@ -1,6 +1,7 @@
 /** The part of the Cluster interface that is made for tests; see docs/guides/embed.md. */
 
 import type { ClusterLogs } from '../../addons/logs/protocol.js'
+import type { CloudInstance } from '../../addons/cloud/protocol.js'
 import type { Node, Taint } from '../../api/types/core-v1.js'
 import type { ClusterTokens } from '../token-types.js'
 import type { ApplyOptions, DeleteManifestOptions } from './apply.js'
@@ -31,6 +32,7 @@ export interface TestApi {
   reset(checkpoint?: Checkpoint, options?: CallOptions): Promise<void>
   readonly clock: ClusterClock
   readonly nodes: ClusterNodes
+  readonly cloud: ClusterCloud
   readonly tokens: ClusterTokens
   /** The pod and actor logs that the logs add-on has collected. */
   readonly logs: ClusterLogs
@@ -61,6 +63,13 @@ export interface NodeOptions extends CallOptions {
   readonly taints?: readonly (Taint | string)[]
   /** Such as `{ cpu: 8, memory: '32Gi', 'example.com/gpu': 2 }`. Other resources keep their defaults. */
   readonly capacity?: Readonly<Record<string, string | number>>
+}
+
+/** The machines of the cloud add-on. Both methods throw 'AddonDisabled' without it. */
+export interface ClusterCloud {
+  instances(): CloudInstance[]
+  /** Destroys a machine and its containers. The add-on then deletes its Node. Throws 'NoSuchNode'. */
+  deleteInstance(name: string, options?: CallOptions): Promise<void>
 }
 
 /** stop(), start() and remove() throw 'NoSuchNode'. */

@@ -1,8 +1,9 @@
 /** Which Services are proxied, and which endpoints each port uses (upstream: pkg/proxy/topology.go). Pure. */
+import { hostPortsOf } from '../../api/meta/host-ports.js'
 import type { Service } from '../../api/types/core-v1.js'
 import type { EndpointHints, EndpointSlice } from '../../api/types/discovery-v1.js'
 import type { Target } from '../network/forward.js'
-import { canonicalIPv4 } from '../network/ipam.js'
+import { canonicalCidr, canonicalIPv4, contains, parseCidr } from '../network/ipam.js'
 
 const serviceNameLabel = 'kubernetes.io/service-name'
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
@@ -38,6 +39,13 @@ export function affinitySecondsOf({ spec }: Service): number {
 
 export function loadBalancerIPs({ status }: Service): string[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) => (ip && ipMode !== 'Proxy' ? [ip] : []))
+}
+
+/** The port on which the host reaches a load balancer. Undefined if loadBalancerSourceRanges excludes the host, which is 127.0.0.1. */
+export function loadBalancerHostPort(service: Service, port: number): number | undefined {
+  const ranges = service.spec?.loadBalancerSourceRanges ?? []
+  const allowsHost = ranges.flatMap((range) => canonicalCidr(range.trim()) ?? []).some((range) => contains(parseCidr(range), '127.0.0.1'))
+  return ranges.length === 0 || allowsHost ? (hostPortsOf(service).get(port) ?? port) : undefined
 }
 
 /** Each selection has the ready endpoints or, if there are none, those that still serve while they terminate (KEP-1669). */

@@ -7,7 +7,7 @@
 import type { Node, Service } from '../../api/types/core-v1.js'
 import type { EndpointSlice } from '../../api/types/discovery-v1.js'
 import { type Forward, forwardKey, type NodeRange, type Target } from '../network/forward.js'
-import { affinitySecondsOf, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
+import { affinitySecondsOf, loadBalancerHostPort, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
 
 export interface TableInput {
   readonly services: readonly Service[]
@@ -50,8 +50,9 @@ function forwardsOf(service: Service, slices: readonly EndpointSlice[], { node, 
       const internalLocal = spec.internalTrafficPolicy === 'Local'
       // Which endpoints are a client's own is known when it comes; on() must see terminating ones of its node as well.
       add(spec.clusterIP, port, internalLocal ? on(undefined) : all, internalLocal ? 'client' : 'all')
-      const outside = [...(spec.externalIPs ?? []), ...loadBalancerIPs(service)]
-      for (const ip of outside) add(ip, port, all, 'all')
+      for (const ip of spec.externalIPs ?? []) add(ip, port, all, 'all')
+      const hostPort = loadBalancerHostPort(service, port)
+      if (hostPort) for (const ip of loadBalancerIPs(service)) add(ip, hostPort, all, 'all')
       // 127.0.0.1 is every node's: with policy Local any node that has endpoints answers.
       if (nodePort) add(loopback, nodePort, all, 'all')
     }

@@ -5,7 +5,7 @@ import type { Target } from '../network/forward.js'
 import { canonicalCidr, canonicalIPv4 } from '../network/ipam.js'
 import { markForMasquerade, type NftChain, type NftTable, protocolNumber } from '../network/nftables.js'
 import type { HealthCheck, NodeAddresses, PublishedPort, ServiceRules } from '../network/protocol.js'
-import { affinitySecondsOf, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
+import { affinitySecondsOf, loadBalancerHostPort, loadBalancerIPs, proxiedServices, serviceKey, targetsOf } from './endpoints.js'
 
 export interface ServiceInput {
   readonly node: NodeAddresses
@@ -130,10 +130,13 @@ class TableBuilder {
     this.table.chains[chain] = { rules: policy === 'local' ? local() : [masqueraded] }
 
     for (const ip of externalIPs) this.#route(frontend, ip, port.port, chain, targets)
+    const hostPort = loadBalancerHostPort(service, port.port)
     for (const ip of balancerIPs) {
-      this.#route(frontend, ip, port.port, this.#firewall(frontend, chain), targets)
-      if (ip.startsWith('127.') && targets.length > 0)
-        this.#publish(frontend, ip, port.port, { node: this.#node.name, host: ip, port: port.port })
+      // Services that share a loopback address differ in their host ports.
+      const at = ip.startsWith('127.') ? (hostPort ?? port.port) : port.port
+      this.#route(frontend, ip, at, this.#firewall(frontend, chain), targets)
+      if (ip.startsWith('127.') && hostPort && targets.length > 0)
+        this.#publish(frontend, ip, at, { node: this.#node.name, host: ip, port: at })
     }
     if (!port.nodePort) return
     for (const ip of this.#nodePortIPs) this.#route(frontend, ip, port.nodePort, chain, targets)

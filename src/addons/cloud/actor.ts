@@ -1,0 +1,52 @@
+/** The cloud-controller-manager: the node, route, service and volume controllers over one CloudProvider. */
+import { createClient } from '../../client/client.js'
+import { type Election, whileLeading } from '../../client/leadership.js'
+import { IdleTracker } from '../../controllers/framework/activation/idle.js'
+import { runController } from '../../controllers/framework/controller.js'
+import type { Behaviour } from '../../kernel/behaviour.js'
+import type { Context } from '../../kernel/context.js'
+import { nodeController } from './node-controller.js'
+import type { CloudProtocol } from './protocol.js'
+import type { CloudProvider } from './provider.js'
+import { routeController } from './route-controller.js'
+import { serviceController } from './service-controller.js'
+import { volumeAttacher } from './volume-attacher.js'
+import { volumeProvisioner } from './volume-provisioner.js'
+
+export interface CloudConfig {
+  readonly directory: string
+  /** False on the sim runtime, where nothing listens. */
+  readonly hasTraffic: boolean
+  readonly election?: Election
+}
+
+export interface CloudPorts {
+  provider(config: CloudConfig, context: Context): CloudProvider
+}
+
+export const cloudActor: Behaviour<CloudProtocol, CloudConfig, CloudPorts> = {
+  role: 'addon',
+  init(context, config, ports) {
+    const provider = ports.provider(config, context)
+    const idle = new IdleTracker(context)
+    let instancesChanged = () => {}
+    let running: (() => unknown)[] = []
+    whileLeading(context, config.election, (transport) => {
+      const client = createClient({ transport, clock: context.clock, userAgent: 'cloud-controller-manager' })
+      running = [
+        nodeController(provider.instances, (listener) => (instancesChanged = listener)),
+        routeController(provider),
+        serviceController(provider.loadBalancers),
+        volumeProvisioner(provider.disks),
+        volumeAttacher(provider.disks),
+      ].map((controller) => runController(controller, { context, client, idle }))
+    })
+    return {
+      inspect: () => running.map((inspect) => inspect()),
+      calls: {
+        idle: (_params, { signal }) => running.length > 0 && idle.isIdle(signal),
+        instancesChanged: () => void instancesChanged(),
+      },
+    }
+  },
+}

@@ -1,0 +1,25 @@
+/** What the cluster and the cloud add-on share. The cluster runs the instances, and lists them in a file for the local provider. */
+import type { ControllerProtocol } from '../../controllers/framework/activation/idle.js'
+import type { Protocol } from '../../kernel/protocol.js'
+
+/** The machine behind a Node. */
+export interface CloudInstance {
+  /** Also the name of its Node. */
+  readonly name: string
+  readonly providerID: string
+  readonly state: 'running' | 'stopped'
+  readonly type: string
+  readonly region: string
+  readonly zone: string
+  readonly address: string
+  readonly podCidr: string
+}
+
+export interface CloudProtocol extends Protocol {
+  calls: ControllerProtocol['calls'] & { instancesChanged: { params: Record<string, never>; result: undefined } }
+}
+
+export const localProviderPrefix = 'troupe://'
+export const zoneLabel = 'topology.kubernetes.io/zone'
+/** In the add-on's directory: a JSON array of CloudInstance. */
+export const instancesFile = 'instances.json'

@@ -1,0 +1,39 @@
+/** The ingress controller and its proxy, in one actor. */
+import { createClient } from '../../client/client.js'
+import { type Election, whileLeading } from '../../client/leadership.js'
+import { type ControllerProtocol, IdleTracker } from '../../controllers/framework/activation/idle.js'
+import { type Controller, runController } from '../../controllers/framework/controller.js'
+import type { Behaviour } from '../../kernel/behaviour.js'
+import type { PodRoute } from '../../node/network/protocol.js'
+import { IngressReconciler, type ListenConfig } from './reconciler.js'
+import type { IngressServer, Router } from './server.js'
+
+export interface IngressConfig extends ListenConfig {
+  /** Absent where the host reaches pod addresses directly. */
+  readonly podRoute?: PodRoute
+  readonly election?: Election
+}
+
+export interface IngressPorts {
+  server(config: IngressConfig, router: Router): IngressServer
+}
+
+export const ingressActor: Behaviour<ControllerProtocol, IngressConfig, IngressPorts> = {
+  role: 'addon',
+  init(context, config, ports) {
+    const idle = new IdleTracker(context)
+    const controller: Controller = {
+      name: 'ingress-controller',
+      start(kit) {
+        const reconciler = new IngressReconciler(kit, config, (router) => ports.server(config, router))
+        return (key) => reconciler.reconcile(key)
+      },
+    }
+    let inspect: (() => unknown) | undefined
+    whileLeading(context, config.election, (transport) => {
+      const client = createClient({ transport, clock: context.clock, userAgent: controller.name })
+      inspect = runController(controller, { context, client, idle })
+    })
+    return { inspect: () => inspect?.(), calls: { idle: (_params, { signal }) => inspect !== undefined && idle.isIdle(signal) } }
+  },
+}

@@ -1,0 +1,162 @@
+/** Compiles Ingresses into routes and certificates by host, and collects the problems of each Ingress. Pure. */
+import { type Regex, regexOf } from '../../api/regex.js'
+import type { HTTPIngressPath, Ingress, IngressBackend } from '../../api/types/networking-v1.js'
+import { messageOf } from '../../base/errors.js'
+import { keyOf } from '../../client/resources.js'
+import { type Annotations, parseAnnotations } from './annotations.js'
+import type { KeyPair } from './server.js'
+
+export interface Backend {
+  readonly namespace: string
+  readonly service: string
+  readonly port: string | number
+}
+
+export interface Route {
+  /** namespace/name. */
+  readonly ingress: string
+  readonly type: 'exact' | 'prefix' | 'regex' | 'default'
+  /** A prefix has no trailing slash. */
+  readonly path: string
+  readonly regex?: Regex
+  readonly backend: Backend
+  readonly annotations: Annotations
+}
+
+export interface Notice {
+  readonly type: 'Normal' | 'Warning'
+  readonly reason: string
+  readonly message: string
+}
+
+/** Both throw an error that is meant for the user. */
+export interface References {
+  keyPair(namespace: string, secret: string): KeyPair
+  checkBackend(backend: Backend): void
+}
+
+const regexLengthMax = 1_024
+
+/** The host itself, the wildcard for its first label, and rules without a host. */
+const patternsOf = (host: string): string[] => (host.indexOf('.') > 0 ? [host, `*${host.slice(host.indexOf('.'))}`, ''] : [host, ''])
+
+const rank = ({ type, path }: Route): number => (type === 'exact' ? Number.MAX_SAFE_INTEGER : type === 'default' ? -1 : path.length)
+
+function matches({ type, path, regex }: Route, requested: string): boolean {
+  if (regex) return regex.matcher(requested).lookingAt()
+  return requested === path || (type !== 'exact' && requested.startsWith(path) && requested[path.length] === '/')
+}
+
+export class RoutingTable {
+  /** By namespace/name of the Ingress. */
+  readonly problems = new Map<string, Notice[]>()
+  /** Ingresses that are left out altogether. */
+  readonly rejected = new Set<string>()
+  readonly #routes = new Map<string, Route[]>()
+  /** A host without a usable Secret has an entry without a value. */
+  readonly #certificates = new Map<string, KeyPair | undefined>()
+  readonly #references: References
+
+  /** In a conflict, the older Ingress wins. */
+  constructor(ingresses: readonly Ingress[], references: References) {
+    this.#references = references
+    const age = (ingress: Ingress) => `${ingress.metadata.creationTimestamp} ${keyOf(ingress)}`
+    for (const ingress of ingresses.toSorted((a, b) => (age(a) < age(b) ? -1 : 1)))
+      this.#attempt(ingress, 'InvalidIngress', () => this.#add(ingress))
+    for (const routes of this.#routes.values()) routes.sort((a, b) => rank(b) - rank(a))
+  }
+
+  match(host: string, path: string): Route | undefined {
+    for (const pattern of patternsOf(host)) {
+      const route = this.#routes.get(pattern)?.find((one) => matches(one, path))
+      if (route) return route
+    }
+    return undefined
+  }
+
+  certificate(host: string): KeyPair | undefined {
+    return patternsOf(host)
+      .map((pattern) => this.#certificates.get(pattern))
+      .find(Boolean)
+  }
+
+  hasTls(host: string): boolean {
+    return patternsOf(host).some((pattern) => this.#certificates.has(pattern))
+  }
+
+  #add(ingress: Ingress): void {
+    const { rules = [], defaultBackend } = ingress.spec ?? {}
+    this.rejected.add(keyOf(ingress))
+    const annotations = parseAnnotations(ingress)
+    this.rejected.delete(keyOf(ingress))
+    if (annotations.ignored.length > 0)
+      this.#warn(ingress, 'UnsupportedAnnotation', `These annotations have no effect: ${annotations.ignored.join(', ')}`)
+    const targetOf = (backend: IngressBackend) => ({ ingress: keyOf(ingress), annotations, backend: this.#backend(ingress, backend) })
+    for (const { host = '', http } of rules)
+      for (const path of http?.paths ?? [])
+        this.#attempt(ingress, 'InvalidIngress', () =>
+          this.#addRoute(ingress, host, { ...compilePath(path, annotations), ...targetOf(path.backend) }),
+        )
+    const hosts = rules.length > 0 ? [...new Set(rules.map(({ host = '' }) => host))] : ['']
+    this.#addCertificates(ingress, hosts)
+    if (defaultBackend) for (const host of hosts) this.#addRoute(ingress, host, { type: 'default', path: '', ...targetOf(defaultBackend) })
+  }
+
+  #backend(ingress: Ingress, { service, resource }: IngressBackend): Backend {
+    if (!service) throw new Error(`The backend ${resource?.kind} "${resource?.name}" is not supported: backends must be Services`)
+    const backend = {
+      namespace: ingress.metadata.namespace ?? '',
+      service: service.name,
+      port: service.port?.name || (service.port?.number ?? 0),
+    }
+    this.#attempt(ingress, 'BackendNotFound', () => this.#references.checkBackend(backend))
+    return backend
+  }
+
+  #addRoute(ingress: Ingress, host: string, route: Route): void {
+    const routes = this.#routes.get(host) ?? []
+    this.#routes.set(host, routes)
+    const older = routes.find(({ type, path }) => type === route.type && path === route.path)
+    if (older) this.#warn(ingress, 'RuleConflict', `${host || '*'}${route.path || '/'} is already served by Ingress ${older.ingress}`)
+    else routes.push(route)
+  }
+
+  #addCertificates(ingress: Ingress, ruleHosts: readonly string[]): void {
+    for (const { hosts, secretName } of ingress.spec?.tls ?? []) {
+      const load = (name: string) => this.#references.keyPair(ingress.metadata.namespace ?? '', name)
+      const pair = secretName ? this.#attempt(ingress, 'InvalidTLSSecret', () => load(secretName)) : undefined
+      for (const host of hosts?.length ? hosts : ruleHosts) {
+        const older = this.#certificates.get(host)
+        if (!older) this.#certificates.set(host, pair)
+        else if (pair && pair.certificate !== older.certificate)
+          this.#warn(ingress, 'RuleConflict', `Secret "${secretName}" is not used for ${host || '*'}, which already has a certificate`)
+      }
+    }
+  }
+
+  #attempt<T>(ingress: Ingress, reason: string, run: () => T): T | undefined {
+    try {
+      return run()
+    } catch (error) {
+      this.#warn(ingress, reason, messageOf(error))
+      return undefined
+    }
+  }
+
+  #warn(ingress: Ingress, reason: string, message: string): void {
+    const problems = this.problems.get(keyOf(ingress)) ?? []
+    problems.push({ type: 'Warning', reason, message })
+    this.problems.set(keyOf(ingress), problems)
+  }
+}
+
+function compilePath({ path = '', pathType }: HTTPIngressPath, { useRegex }: Annotations): Pick<Route, 'type' | 'path' | 'regex'> {
+  if (pathType === 'Exact') return { type: 'exact', path }
+  if (useRegex) {
+    const regex = path.length > regexLengthMax ? `it is longer than ${regexLengthMax} characters` : regexOf(`(?i)${path}`)
+    if (typeof regex === 'string') throw new Error(`Path ${JSON.stringify(path.slice(0, 100))} is not a valid regular expression: ${regex}`)
+    return { type: 'regex', path, regex }
+  }
+  // Charts for Google's and Amazon's controllers write a prefix as /path/*.
+  return { type: 'prefix', path: path.replace(pathType === 'Prefix' ? /\/$/ : /\/\*?$/, '') }
+}
