@@ -2,7 +2,8 @@
 import { type Cidr, cidrContains, formatIp, parseCidr } from '../api/validation/ip.js'
 import { CodedError } from '../base/errors.js'
 import { networkSocketOf } from '../base/network-socket.js'
-import type { PodNetworkConfig, PodRoute } from '../node/network/protocol.js'
+import type { PodRoute } from '../base/pod-route.js'
+import type { PodNetworkConfig } from '../node/network/protocol.js'
 import type { NameServer } from './name-server.js'
 import type { ClusterSettings, NodeSettings } from './options.js'
 
