@@ -7,8 +7,8 @@
  * ```
  */
 
-export type { ClusterLogs, CollectedLog, LogQuery, LogSearchResult } from './addons/logs/protocol.js'
 export type { CloudInstance } from './addons/cloud/protocol.js'
+export type { ClusterLogs, CollectedLog, LogQuery, LogSearchResult } from './addons/logs/protocol.js'
 export { CodedError } from './base/errors.js'
 export type { LogRecord } from './base/log.js'
 export type { Fault, FaultType } from './chaos/catalogue.js'

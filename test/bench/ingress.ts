@@ -27,8 +27,13 @@ for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, 
 
 function startNginx(name, config) {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind}_temp;`).join(' ')
-  writeFileSync(join(directory, `${name}.conf`), `daemon off; pid ${name}.pid; events {} http { access_log off; keepalive_requests 1000000; ${temporary} ${config} }`)
-  const child = spawn(findTool('nginx'), ['-p', directory, '-c', `${name}.conf`, '-e', 'stderr'], { stdio: ['ignore', 'ignore', 'inherit'] })
+  writeFileSync(
+    join(directory, `${name}.conf`),
+    `daemon off; pid ${name}.pid; events {} http { access_log off; keepalive_requests 1000000; ${temporary} ${config} }`,
+  )
+  const child = spawn(findTool('nginx'), ['-p', directory, '-c', `${name}.conf`, '-e', 'stderr'], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
   const exited = once(child, 'exit')
   return () => child.kill() && exited
 }
@@ -48,7 +53,10 @@ async function compare(ports, scheme, file, connections) {
   const [ours, theirs] = Object.entries(runs).map(([name, [_warmUp, ...results]]) => {
     const rates = results.map(({ rate }) => rate).sort((a, b) => a - b)
     report({ bench, what: `${what}: ${name} requests`, unit: '1/s' }, rates)
-    report({ bench, what: `${what}: ${name} p99 latency`, unit: 'ms' }, results.map(({ p99 }) => p99))
+    report(
+      { bench, what: `${what}: ${name} p99 latency`, unit: 'ms' },
+      results.map(({ p99 }) => p99),
+    )
     return quantile(rates, 0.5)
   })
   reportRatio(bench, `${what}: requests, troupe / nginx`, ours / theirs)

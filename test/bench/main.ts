@@ -23,6 +23,7 @@ const benchmarks = [
   'hunt',
   'dashboard',
   'oci',
+  'ingress',
 ]
 const timeoutMs = 900_000
 

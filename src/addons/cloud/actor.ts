@@ -17,6 +17,8 @@ export interface CloudConfig {
   readonly directory: string
   /** False on the sim runtime, where nothing listens. */
   readonly hasTraffic: boolean
+  /** Whether all nodes are on other hosts. */
+  readonly spansHosts: boolean
   readonly election?: Election
 }
 

@@ -41,7 +41,12 @@ export const cloudAddon: AddonDefinition = {
       },
     },
   ],
-  config: ({ settings, directory }) => ({ directory, hasTraffic: settings.runtime !== 'sim', ...electionOf(settings, 'troupe-cloud') }),
+  config: ({ settings, directory }) => ({
+    directory,
+    hasTraffic: settings.runtime !== 'sim',
+    spansHosts: settings.advertiseAddress !== undefined,
+    ...electionOf(settings, 'troupe-cloud'),
+  }),
   uninstall,
 }
 

@@ -1,10 +1,11 @@
 /** The ingress controller and its proxy, in one actor. */
+
+import type { PodRoute } from '../../base/pod-route.js'
 import { createClient } from '../../client/client.js'
 import { type Election, whileLeading } from '../../client/leadership.js'
 import { type ControllerProtocol, IdleTracker } from '../../controllers/framework/activation/idle.js'
 import { type Controller, runController } from '../../controllers/framework/controller.js'
 import type { Behaviour } from '../../kernel/behaviour.js'
-import type { PodRoute } from '../../base/pod-route.js'
 import { IngressReconciler, type ListenConfig } from './reconciler.js'
 import type { IngressServer, Router } from './server.js'
 

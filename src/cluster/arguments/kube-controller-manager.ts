@@ -138,7 +138,7 @@ export const kubeControllerManager = component(
       'cidr-allocator-type node-cidr-mask-size-ipv4 node-cidr-mask-size-ipv6 service-cluster-ip-range',
     ],
     [
-      'there is no cloud provider',
+      'the cloud add-on has no such setting',
       'allow-untagged-cloud cloud-config cloud-provider cloud-provider-gce-lb-src-cidrs configure-cloud-routes external-cloud-volume-plugin route-reconciliation-period node-sync-period concurrent-service-syncs',
     ],
     ['the API server signs tokens', 'service-account-private-key-file'],

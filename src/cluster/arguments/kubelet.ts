@@ -54,7 +54,7 @@ export const kubelet = component(
       'there are no volume plugins, lock files or drop-in directories',
       'volume-plugin-dir enable-controller-attach-detach keep-terminated-pod-volumes lock-file exit-on-lock-contention config-dir',
     ],
-    ['there is no cloud provider', 'cloud-config cloud-provider'],
+    ['the cloud add-on has no such setting', 'cloud-config cloud-provider'],
   ],
 )
 

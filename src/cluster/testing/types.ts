@@ -1,7 +1,7 @@
 /** The part of the Cluster interface that is made for tests; see docs/guides/embed.md. */
 
-import type { ClusterLogs } from '../../addons/logs/protocol.js'
 import type { CloudInstance } from '../../addons/cloud/protocol.js'
+import type { ClusterLogs } from '../../addons/logs/protocol.js'
 import type { Node, Taint } from '../../api/types/core-v1.js'
 import type { ClusterTokens } from '../token-types.js'
 import type { ApplyOptions, DeleteManifestOptions } from './apply.js'

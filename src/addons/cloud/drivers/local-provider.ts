@@ -14,13 +14,17 @@ import { LocalLoadBalancers, type ProbePort } from '../local-load-balancers.js'
 import { type CloudInstance, instancesFile, localProviderPrefix } from '../protocol.js'
 import type { CloudProvider, Disks, Instances, Route, Routes } from '../provider.js'
 
-export function createLocalProvider({ directory, hasTraffic }: CloudConfig, { random, signal }: Context): CloudProvider {
+export function createLocalProvider({ directory, hasTraffic, spansHosts }: CloudConfig, { random, signal }: Context): CloudProvider {
   const instances = localInstances(join(directory, instancesFile), signal)
+  const probe: ProbePort = async (...address) => {
+    if (spansHosts) throw new Error('the local cloud has no load balancers for nodes on other hosts. Use the NodePort, or install MetalLB')
+    return hasTraffic ? probePort(...address) : undefined
+  }
   return {
     instances,
     routes: localRoutes(join(directory, 'routes'), instances),
     disks: localDisks(directory, instances),
-    loadBalancers: new LocalLoadBalancers(hasTraffic ? probePort : async () => undefined, random),
+    loadBalancers: new LocalLoadBalancers(probe, random),
   }
 }
 
