@@ -1,7 +1,9 @@
 /** The actors and containers of nodes that are added, stopped and removed while the cluster runs. nodes.ts handles the Node objects. */
 import { CodedError } from '../../base/errors.js'
+import { networkSocketOf } from '../../base/network-socket.js'
 import type { SupervisorSpec } from '../../kernel/supervision/child-spec.js'
 import type { KubeletProtocol } from '../../node/kubelet/protocol.js'
+import { sendFaultRequest } from '../drivers/fault-socket.js'
 import type { Started } from '../lifecycle.js'
 import { type NodeSettings, resolveOptions } from '../options.js'
 import { withPlacement } from '../placement.js'
@@ -89,13 +91,16 @@ export class NodePool {
   async stop(name: string): Promise<void> {
     const node = this.get(name)
     if (!node.running) return
-    const { supervisor, context, settings } = this.#cluster
+    const { supervisor, context, settings, surroundings } = this.#cluster
     if (settings.runtime !== 'sim') {
       const kubelet = `kubelet-${name}`
       await (supervisor.incarnation(kubelet)?.ready ?? supervisor.restart(kubelet))
       await context.actor<KubeletProtocol>(kubelet).call('powerOff', {}, { timeoutMs: 30_000 })
     }
     await supervisor.stopChild(actorsOf(name))
+    // A runtime server that cannot be reached is restarting, and loses the node's rules anyway.
+    if (settings.runtime === 'oci')
+      await sendFaultRequest(networkSocketOf(surroundings.runtimeSocket), 'nodeDown', { node: name }).catch(() => {})
     this.#nodes.set(name, { ...node, running: false })
     await this.onChange()
   }

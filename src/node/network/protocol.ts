@@ -93,6 +93,8 @@ export interface PortMapping {
 /** Parameters of each request. All are idempotent, and respond with the ports that could not be opened. */
 export interface NetworkRequests {
   readonly rules: NodeRules
+  /** The node is powered off. Traffic from the host avoids it until its proxy sends rules again. */
+  readonly nodeDown: { readonly node: string }
   /** The mappings last as long as the pod's sandbox. */
   readonly hostPorts: { readonly uid: string; readonly mappings: readonly PortMapping[] }
 }

@@ -60,10 +60,15 @@ export class PodNetwork {
   readonly #opening = new Map<string, Promise<NodeNetwork>>()
   readonly #nodes = new Map<string, NodeNetwork>()
   readonly #policies = new Map<string, PolicyRules>()
+  readonly #down = new Set<string>()
   readonly #pods = new Map<string, AttachedPod>()
   readonly #published = createPublishedPorts((target) => this.#socketsFor(target))
   readonly #events = new EventEmitter().setMaxListeners(0)
-  readonly #handlers: NetworkHandlers = { rules: (rules) => this.#setRules(rules), hostPorts: (params) => this.#setHostPorts(params) }
+  readonly #handlers: NetworkHandlers = {
+    rules: (rules) => this.#setRules(rules),
+    nodeDown: ({ node }) => this.#setDown(node),
+    hostPorts: (params) => this.#setHostPorts(params),
+  }
   #server: { close(): void } | undefined
 
   constructor(directory: string, config: PodNetworkConfig, router: Router) {
@@ -146,8 +151,17 @@ export class PodNetwork {
 
   #socketsFor({ node, host }: DialTarget): NamespaceSockets {
     // Only nodes translate Service addresses.
-    const name = node ?? (contains(parseCidr(this.#config.serviceCidr), host) ? this.#config.nodes[0]?.name : undefined)
+    const name = node ?? (contains(parseCidr(this.#config.serviceCidr), host) ? this.#firstLiveNode() : undefined)
     return (this.#nodes.get(name ?? '') ?? this.#router).sockets
+  }
+
+  #firstLiveNode(): string | undefined {
+    return [...this.#config.nodes.map(({ name }) => name), ...this.#nodes.keys()].find((name) => !this.#down.has(name))
+  }
+
+  #setDown(node: string): Promise<BindFailure[]> {
+    this.#down.add(node)
+    return this.#published.set(`node/${node}`, [])
   }
 
   async #openNode({ name, ip, podCidr }: NodeAddresses): Promise<NodeNetwork> {
@@ -178,9 +192,12 @@ export class PodNetwork {
 
   async #setRules(rules: NodeRules): Promise<BindFailure[]> {
     const { name } = rules.node
+    this.#down.delete(name)
     const failures = await (await this.#openNode(rules.node)).setRules(rules)
     this.#policies.set(name, rules.policies)
     this.#events.emit('rules')
+    // The node may have been powered off while its last rules were applied.
+    if (this.#down.has(name)) return failures
     return [...failures, ...(await this.#published.set(`node/${name}`, rules.services.published))]
   }
 
