@@ -9,6 +9,7 @@ const full = [
   'hunt/planted',
   'hunt/operator',
   'kubelet-api/hosts',
+  'kubelet-api/process-node',
   'node/oci/',
   'node/cri/',
   'ha/',

@@ -26,7 +26,7 @@ export const kubelet = component(
     ...ofEveryProcess,
     ...ofEveryClient,
     [
-      'local kubelets do not listen on a port: the API server reaches them through actor messages',
+      'local kubelets do not listen on a port, and `troupe join` sets up the server and credentials of a joined one',
       'address port anonymous-auth authentication-token-webhook authentication-token-webhook-cache-ttl authorization-mode authorization-webhook-cache-authorized-ttl authorization-webhook-cache-unauthorized-ttl client-ca-file enable-debugging-handlers event-burst event-qps healthz-bind-address healthz-port streaming-connection-idle-timeout tls-cert-file tls-cipher-suites tls-min-version tls-private-key-file cert-dir bootstrap-kubeconfig rotate-certificates rotate-server-certificates',
     ],
     [

@@ -62,12 +62,13 @@ test('the in-cluster API', async (t) => {
 test('the ports of the kubelet and kube-proxy', async (t) => {
   t.match(JSON.parse(await wget('web', '172.30.0.3:10256/healthz')), { healthy: true, lastUpdated: /^2/ })
   t.equal(await wget('agent', '127.0.0.1:10249/proxyMode'), 'nftables')
-  await kubectl('create clusterrole scraper --verb=get --resource=nodes/healthz,nodes/log --resource-name=node-2')
+  await kubectl('create clusterrole scraper --verb=get --resource=nodes/healthz,nodes/log,nodes/metrics --resource-name=node-2')
   await kubectl('create clusterrolebinding scraper --clusterrole=scraper --serviceaccount=default:default')
   const script = `const get = (node, path, headers = { authorization: 'Bearer ' + process.env.TOKEN }) => new Promise((resolve) =>
       require('https').get({ host: '172.30.0.' + node, port: 10250, path, headers, ca: process.env.CA, servername: 'kubernetes' },
         (response) => resolve(response.resume().statusCode)))
-    Promise.all([get(3, '/healthz'), get(3, '/logs/'), get(3, '/healthz', {}), get(2, '/healthz'), get(3, '/pods'), get(3, '/version')])
+    Promise.all([get(3, '/healthz'), get(3, '/logs/'), get(3, '/healthz', {}), get(2, '/healthz'), get(3, '/pods'), get(3, '/version'),
+      get(3, '/metrics/resource'), get(3, '/metrics/cadvisor'), get(3, '/stats/summary'), get(3, '/exec/default/web/c?command=id')])
       .then((codes) => console.log(codes.join(' ')))`
   const shell = 'cd /var/run/secrets/*/*/; CA=`cat ca.crt` TOKEN=`cat token` chroot /host "$0" -e "$1"'
   const volumeMounts = [{ name: 'host', mountPath: '/host', readOnly: true }]
@@ -75,7 +76,7 @@ test('the ports of the kubelet and kube-proxy', async (t) => {
   await create(
     pod('scraper', container, { nodeName: 'node-1', restartPolicy: 'Never', volumes: [{ name: 'host', hostPath: { path: '/' } }] }),
   )
-  await eventually(t, () => kubectl('logs scraper'), /^200 200 403 403 403 403\s*$/, 'only what the role allows, and never the API')
+  await eventually(t, () => kubectl('logs scraper'), /^200 200 403 403 403 403 200 200 403 403\s*$/, 'only what the role allows, and never the API')
 
   const logs = (path) => kubectl(`get --raw /api/v1/nodes/node-1/proxy/logs/pods/${path}`)
   const [directory] = /default_scraper_[^/]+\//.exec(await logs(''))
