@@ -6,14 +6,14 @@ import { noKubectl, shellFor } from '../support/kubectl.js'
 import { shell, webServer } from '../support/real-pods.js'
 
 await t.test('exec, logs and port-forward over HTTPS', { skip: noKubectl() }, async (t) => {
-  const cluster = await startCluster(t, { nodes: 0, runtime: 'process' })
+  const cluster = await startCluster(t, { nodes: 1, runtime: 'process' })
   const { server, token, caCertHash } = await cluster.tokens.create()
   const node = await joinCluster({ server, token, caCertHash, runtime: 'process', nodeName: 'worker' })
   t.teardown(() => node.stop())
   const { client } = cluster
   const { ok } = shellFor(cluster.kubeconfigPath)
   const containers = [shell('echo started; exec sleep 600'), { ...webServer, name: 'web' }]
-  await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers } })
+  await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { nodeName: 'worker', containers } })
   await ok('wait pod/p --for=condition=Ready --timeout=90s')
 
   const stdin = 'x'.repeat(3_000_000)

@@ -7,6 +7,7 @@ import type { Transport } from '../../client/transport.js'
 import type { CreateHeaderCompression, Incoming, Listening, Reply } from '../../http/listener.js'
 import type { Instance } from '../../kernel/behaviour.js'
 import type { Context } from '../../kernel/context.js'
+import { ownStreams } from '../../kernel/own-streams.js'
 import { kubeletError } from '../../kubelet-api/backend.js'
 import type { KubeletApiProtocol, NodeAnswer, StreamTarget } from '../../kubelet-api/protocol.js'
 import type { RelayedRequest, Upgrade, Upgraded } from '../../kubelet-api/relay.js'
@@ -40,6 +41,8 @@ interface ServerParts {
   readonly listen: Listen | undefined
 }
 
+/** The API server adds it to the text of a 500. */
+const internalErrorPrefix = /^Internal error occurred: /
 const drainMs = 1_000
 
 /** Listens if the configuration asks for it, and then starts the kubelet with the bound port. */
@@ -52,8 +55,6 @@ export async function withServer(
   const { serveKubeletApi, textReply } = await import('../../kubelet-api/routes.js')
   const { clock, log } = context
   const checkAccess = createAccessCheck({ client: createClient({ transport, clock, userAgent: 'kubelet' }), clock, log, node: config.node })
-  // Streams go to this actor as messages, which gives them flow control. A call to itself would count as a deadlock.
-  const kubelet = context.actor<KubeletApiProtocol>(context.self.name)
   const get = (path: string): Promise<NodeAnswer> => instance.calls.http({ path })
   const listening = await listen(config.server, context, async (incoming, { compression, upgrade }) => {
     try {
@@ -61,10 +62,11 @@ export async function withServer(
       const streamingServer = instance.streamingUrl && streamingServerOf(instance.streamingUrl, upgrade)
       return await serveKubeletApi({ kubelet, get, clock, compression, streamingServer }, incoming.url, incoming)
     } catch (error) {
-      return textReply(error instanceof ApiError ? (error.status.code ?? 500) : 500, messageOf(error))
+      return textReply(error instanceof ApiError ? (error.status.code ?? 500) : 500, messageOf(error).replace(internalErrorPrefix, ''))
     }
   })
   const instance: KubeletInstance = start({ ...config, server: { ...config.server, port: listening.port } })
+  const kubelet = ownStreams<KubeletApiProtocol>(context.self, instance)
   return {
     ...instance,
     async terminate(...parameters) {

@@ -76,7 +76,12 @@ test('the ports of the kubelet and kube-proxy', async (t) => {
   await create(
     pod('scraper', container, { nodeName: 'node-1', restartPolicy: 'Never', volumes: [{ name: 'host', hostPath: { path: '/' } }] }),
   )
-  await eventually(t, () => kubectl('logs scraper'), /^200 200 403 403 403 403 200 200 403 403\s*$/, 'only what the role allows, and never the API')
+  await eventually(
+    t,
+    () => kubectl('logs scraper'),
+    /^200 200 403 403 403 403 200 200 403 403\s*$/,
+    'only what the role allows, and never the API',
+  )
 
   const logs = (path) => kubectl(`get --raw /api/v1/nodes/node-1/proxy/logs/pods/${path}`)
   const [directory] = /default_scraper_[^/]+\//.exec(await logs(''))
