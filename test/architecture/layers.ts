@@ -29,6 +29,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       '^src/sim/(run|exhaust|own-scenario|own-controller|stagehand|scenarios/(scenario|catalogue))[.]ts$',
       '^src/kernel/thread/(platform|pool)[.]ts$',
       '^src/cluster/entries[.]ts$',
+      '^src/user-actors/(definition|simulation)[.]ts$',
     ],
   },
   // The store speaks Raft and knows no Kubernetes; everyone above the API server knows no store.
@@ -102,6 +103,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   // Lessons: small casts on the simulator, each with one mistake in it; some put the core of Raft on stage themselves.
   study: { may: ['base', 'telemetry', 'kernel', 'raft', 'api', 'client', 'chaos', 'trace', 'sim'], faces: ['store'] },
+  // troupe/actors: a user's own actors, on the kernel's threads or in the simulator.
+  'user-actors': { may: ['base', 'kernel', 'trace', 'sim'], also: ['^src/jobs/user-module[.]ts$'] },
   // Test runner integrations use a cluster as any other program does.
   runners: { may: ['base', 'api'], also: ['^src/index[.]ts$'] },
   // Drives a live cluster and an external process. It has its own entry point, so src/index.ts does not load it.
@@ -113,7 +116,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   // Runs beside the supervisor, so it works without the API server. It has its own entry point. ui/ runs in a browser.
   dashboard: {
     may: ['base', 'kernel', 'api', 'client', 'chaos', 'cluster', 'trace'],
-    faces: ['store', 'scheduler', 'addons'],
+    faces: ['store', 'scheduler', 'addons', 'study'],
   },
   // Assembles one node's actors for a cluster that runs elsewhere, and prepares the host for them. It has its own entry point.
   join: {
@@ -127,7 +130,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['join', 'dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
-      '^src/(index|sim/(run|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',
+      '^src/(index|sim/(run|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',
       // Upstream's flags are taken apart where they are typed; the tables are the cluster's.
       '^src/cluster/arguments/(catalogue|config-file|parse)[.]ts$',
       '^src/kernel/thread/(platform|pool)[.]ts$',
