@@ -10,17 +10,20 @@ export interface OwnActor {
   /** Unique among all actors. */
   readonly name: string
   readonly behaviour: Behaviour<Protocol, undefined, undefined>
+  /** The scenario starts it in a tree of its own, with `ownActorEntry` as its entry. */
+  readonly startedByScenario?: boolean
 }
 
-const entry = 'scenario'
+export const ownActorEntry = 'scenario'
 
 /** The same tree with these actors under a supervisor of their own, `scenario`. */
-export function withOwnActors(tree: SupervisorSpec, actors: readonly OwnActor[] = []): SupervisorSpec {
+export function withOwnActors(tree: SupervisorSpec, all: readonly OwnActor[] = []): SupervisorSpec {
+  const actors = all.filter(({ startedByScenario }) => !startedByScenario)
   if (actors.length === 0) return tree
   const children = actors.map(
     ({ name, behaviour }): ChildSpec => ({
       type: 'worker',
-      start: { role: behaviour.role, name, entry, config: undefined },
+      start: { role: behaviour.role, name, entry: ownActorEntry, config: undefined },
       restart: 'permanent',
       shutdownMs: 5_000,
       startMs: 30_000,
@@ -42,7 +45,7 @@ export function withOwnActors(tree: SupervisorSpec, actors: readonly OwnActor[] 
 
 /** What is played for one of them; undefined for whoever is not. */
 export function castOwnActor(spec: StartSpec, actors: readonly OwnActor[] = []): Casting | undefined {
-  if (spec.entry !== entry) return undefined
+  if (spec.entry !== ownActorEntry) return undefined
   const actor = actors.find(({ name }) => name === spec.name)
   if (!actor) throw new CodedError('InvalidChildSpec', `Cannot start "${spec.name}": the scenario has no such actor`)
   return { behaviour: actor.behaviour as unknown as Casting['behaviour'], ports: undefined }

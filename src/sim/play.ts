@@ -13,6 +13,7 @@ import { type SimulateOptions, type SimulationResult, simulate } from './world.j
 /** What a run is played in; brought by who composes, because it is the machine's. */
 export interface Surroundings {
   readonly turn: Turn
+  readonly signal?: AbortSignal | undefined
   readonly onLog?: (record: LogRecord) => void
   readonly trace?: TraceRecorder
   /** See SimulateOptions.drive. */

@@ -37,6 +37,8 @@ export interface Stagehand {
    * report those in chronological order.
    */
   violated(violation: Violation, actor?: string): void
+  /** Records in the trace a fault that the scenario causes by its own means. */
+  recordFault(actor: string, detail: string): void
   /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftWindow, 'onView' | 'change'>
   /** Simulates a power failure: the replicas crash and lose some or all of their unsynced data. */
@@ -112,6 +114,7 @@ export async function createStagehand(
       const hindsight = timeMs < now - hindsightMs
       mark('violation', hindsight ? judge : actor, describeViolation(violation), hindsight ? timeMs : now)
     },
+    recordFault: (actor, detail) => mark('fault', actor, detail),
     raft: scenery.raft,
     powerCut(names) {
       for (const name of names) {

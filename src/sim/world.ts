@@ -11,6 +11,7 @@ import type { StageObserver } from '../kernel/recording.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
 import { createSupervisor, type SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { describe } from '../trace/describe.js'
+import type { TraceHeader, TracePresentation } from '../trace/event.js'
 import type { TraceRecorder } from '../trace/recorder.js'
 import { createScenery, loadBehaviours, type Scenery } from './behaviours.js'
 import { type Casting, createSimHost, type SimHost } from './host.js'
@@ -26,6 +27,8 @@ export interface SimulateOptions {
   readonly seed: string
   /** Resolves when all promise callbacks that can run have run: setImmediate, on Node. */
   readonly turn: Turn
+  /** Ends the run early, as a failure. */
+  readonly signal?: AbortSignal | undefined
   readonly nodes?: number
   readonly replicas?: number
   /** Default 1. */
@@ -85,6 +88,10 @@ const eventsMax = 5_000_000
 /** Milliseconds since 1970 at which every simulated world begins. */
 export const simulatedEpochMs = 1_767_225_600_000
 
+export function simulationHeader(seed: string, presentation?: TracePresentation): TraceHeader {
+  return { troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed, ...presentation }
+}
+
 /** Plays the scenario; never rejects: what goes wrong is in the result. */
 export async function simulate(options: SimulateOptions, scenario: (hand: Stagehand) => Promise<void>): Promise<SimulationResult> {
   await loadBehaviours()
@@ -114,7 +121,7 @@ export async function simulate(options: SimulateOptions, scenario: (hand: Stageh
     },
   )
   if (options.drive) await options.drive({ timeline, host, hand: () => hand, over: () => over })
-  else await timeline.run(() => over !== undefined, { virtualMs: virtualMsMax, events: eventsMax })
+  else await timeline.run(() => over !== undefined || options.signal?.aborted === true, { virtualMs: virtualMsMax, events: eventsMax })
   over ??= { ok: false, message: 'the scenario did not end' }
   const { ok, message } = over
   if (!ok) trace?.mark('violation', timeline.clock.monotonic(), 'cluster', message)

@@ -33,17 +33,17 @@ export const figure8: Lesson = {
 }
 
 /** The story, (a) to (d) as the paper has them. */
-async function tell({ elect, member, deliver }: Director): Promise<void> {
+async function tell({ elect, member, deliver, crash, start }: Director): Promise<void> {
   // (a) s1 leads term 2; its entry reaches s2 alone.
   await elect(1, [2, 3, 4, 5])
   await deliver('append', 1, 2)
   await deliver('appendResponse', 2, 1)
-  await member(1).call('crash', {})
+  await crash(1)
   // (b) s5 leads term 3 by the votes of s3 and s4. Its own entry reaches nobody.
   await elect(5, [3, 4])
-  await member(5).call('crash', {})
+  await crash(5)
   // (c) s1 is back and leads term 4. It goes on giving its entry of term 2 away: s3 has it, too.
-  await member(1).call('start', {})
+  await start(1)
   await elect(1, [2, 3, 4])
   // What it proposes in term 4 itself gets to s2 at most.
   await deliver('append', 1, 2)
@@ -53,10 +53,10 @@ async function tell({ elect, member, deliver }: Director): Promise<void> {
   await deliver('append', 1, 3)
   await deliver('appendResponse', 3, 1)
   await member(1).call('drop', {})
-  await member(1).call('crash', {})
-  await member(2).call('crash', {})
+  await crash(1)
+  await crash(2)
   // (d) s5 is back. Its last entry is of term 3, newer than that of s3 and s4: it is elected, and its entry replaces theirs.
-  await member(5).call('start', {})
+  await start(5)
   await elect(5, [3, 4])
   for (let round = 0; round < 4; round++)
     for (const id of [3, 4]) {
@@ -67,6 +67,8 @@ async function tell({ elect, member, deliver }: Director): Promise<void> {
 
 interface Director {
   member(id: number): ReturnType<typeof memberRef>
+  crash(id: number): Promise<void>
+  start(id: number): Promise<void>
   /** Lets what is at the gate of `from` for `to` pass. */
   deliver(message: Message['type'], from: number, to: number): Promise<void>
   /** Has it campaign, again after each refusal, until it leads; it asks these alone. */
@@ -92,6 +94,14 @@ function directorOf(hand: Stagehand, judge: Judge): Director {
   return {
     member,
     deliver,
+    async crash(id) {
+      await member(id).call('crash', {})
+      hand.recordFault(nameOf(id), 'power failure')
+    },
+    async start(id) {
+      await member(id).call('start', {})
+      hand.recordFault(nameOf(id), 'over: power failure')
+    },
     async elect(id, voters) {
       for (let campaigns = 0; campaigns < campaignsMax; campaigns++) {
         await member(id).call('campaign', {})

@@ -3,8 +3,8 @@ import type { LogRecord } from '../base/log.js'
 import { createScript, parseDeviations } from '../sim/schedule/script.js'
 import type { Steppable } from '../sim/stepper/session.js'
 import type { Turn } from '../sim/timeline.js'
-import { type SimulateOptions, type SimulationResult, simulate, simulatedEpochMs } from '../sim/world.js'
-import type { TraceFile } from '../trace/event.js'
+import { type SimulateOptions, type SimulationResult, simulate, simulationHeader } from '../sim/world.js'
+import type { TraceFile, TracePresentation } from '../trace/event.js'
 import { formatMermaid } from '../trace/mermaid.js'
 import { keepTrace, type TraceRecorder } from '../trace/recorder.js'
 import { readRun } from '../trace/run.js'
@@ -57,7 +57,12 @@ export async function recordLesson(
   const { seed = lesson.seed } = options
   const trace = keepTrace()
   const result = await playLesson(lesson, options, { ...around, trace })
-  return { result, file: { header: { troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed }, records: trace.records } }
+  return { result, file: { header: simulationHeader(seed, presentationOf(lesson, options.fixed)), records: trace.records } }
+}
+
+function presentationOf({ title, question, diagram }: Lesson, fixed = false): TracePresentation {
+  const hiddenTypes = (['result', 'credit', 'end'] as const).filter((type) => diagram.types?.includes(type) === false)
+  return { title: fixed ? `${title} (fixed)` : title, question, actors: diagram.actors, hiddenTypes }
 }
 
 /** Arrows and notes of a page's diagram, at most. */
@@ -73,6 +78,7 @@ export function diagramOf({ diagram }: Lesson, file: TraceFile): string {
 export function steppableLesson(lesson: Lesson, { seed = lesson.seed, fixed = false }: LessonOptions, turn: Turn): Steppable {
   return {
     seed,
+    presentation: presentationOf(lesson, fixed),
     play: (schedule, around) => playLesson(lesson, { seed, fixed, schedule }, { turn, ...around }),
     replay: (schedule) => lessonLine(lesson, { seed, fixed, schedule }),
   }

@@ -20,9 +20,9 @@ export function describe(envelope: Envelope, asked: Asked | undefined): Descript
     case 'call':
     case 'open':
     case 'cast':
-      return finish(request(envelope.method, fieldsOf(envelope.params)))
+      return finish(primitive(envelope.params) ?? request(envelope.method, fieldsOf(envelope.params)))
     case 'result':
-      return finish(answer(fieldsOf(envelope.result), asked))
+      return finish(primitive(envelope.result) ?? answer(fieldsOf(envelope.result), asked))
     case 'item':
       return finish(item(fieldsOf(envelope.item), asked))
     case 'failure':
@@ -41,6 +41,11 @@ function finish({ objects = [], detail = '' }: Description): Description {
   const distinct = [...new Set(objects)].slice(0, objectsMax)
   const line = detail.length > detailCharsMax ? `${detail.slice(0, detailCharsMax - 1)}…` : detail
   return { ...(distinct.length > 0 ? { objects: distinct } : {}), ...(line === '' ? {} : { detail: line }) }
+}
+
+function primitive(value: unknown): Description | undefined {
+  const detail = plain(value)
+  return detail === undefined ? undefined : { detail }
 }
 
 function fieldsOf(value: unknown): Fields {

@@ -41,8 +41,19 @@ export interface TraceRecord {
   readonly detail?: string
 }
 
-/** What a trace file says of itself. */
-export interface TraceHeader {
+/** How the viewer presents a trace. */
+export interface TracePresentation {
+  readonly title?: string
+  /** A question for the reader, shown under the title. */
+  readonly question?: string
+  /** The actors shown at first. Default: those involved in the first fault or violation. */
+  readonly actors?: readonly string[]
+  /** The message types hidden at first. */
+  readonly hiddenTypes?: readonly string[]
+}
+
+/** The first line of a trace file. */
+export interface TraceHeader extends TracePresentation {
   readonly troupeTrace: 1
   readonly source: 'simulation' | 'cluster'
   /** What `at` counts from, in milliseconds since 1970. */
@@ -56,6 +67,12 @@ export interface TraceHeader {
 export interface TraceFile {
   readonly header: TraceHeader
   readonly records: readonly TraceRecord[]
+}
+
+/** Where a trace comes from, in a few words. */
+export function originOf({ source, seed, name }: TraceHeader): string {
+  if (source === 'simulation') return `Simulated run, seed ${seed ?? ''}`
+  return name === undefined ? 'Run on threads' : `Cluster ${name}`
 }
 
 /** Whether the record is of a message. */

@@ -77,7 +77,7 @@ function mergeByTime(
   const queues = new Map<string, { readonly records: TraceRecord[]; next: number }>()
   for (const record of recorded) {
     const queue = queues.get(record.actor)
-    if (queue) queue.records.push(record)
+    if (queue) appendBeforeLaterFaults(queue.records, record)
     else queues.set(record.actor, { records: [record], next: 0 })
   }
   const ordered: TraceRecord[] = []
@@ -100,6 +100,11 @@ function mergeByTime(
     if (record.kind === 'sent') told.add(sendingKey(record.actor, ownCount(record)))
   }
   return ordered
+}
+
+/** On threads the host records a fault at once, while the actor's earlier messages may still be waiting in a batch. */
+function appendBeforeLaterFaults(records: TraceRecord[], record: TraceRecord): void {
+  records.splice(records.findLastIndex(({ kind, at }) => kind !== 'fault' || at <= record.at) + 1, 0, record)
 }
 
 function earlier<Q extends { readonly records: readonly TraceRecord[]; readonly next: number }>(

@@ -34,8 +34,8 @@ export interface Page {
   /** Presses and releases a key: 'v', 'ArrowDown'. */
   press(key: string): Promise<void>
   click(x: number, y: number): Promise<void>
-  /** Gives files to an input element. */
-  choose(selector: string, path: string): Promise<void>
+  /** Gives a file to the input element that the expression evaluates to. */
+  choose(expression: string, path: string): Promise<void>
   /** The window as a PNG. */
   screenshot(): Promise<Buffer>
   /** What the page has complained of: uncaught errors, console errors, requests that failed. */
@@ -91,10 +91,9 @@ export async function openPage(url: string, { width = 1500, height = 900 } = {})
       for (const type of ['mouseMoved', 'mousePressed', 'mouseReleased'])
         await send('Input.dispatchMouseEvent', { type, x, y, button: type === 'mouseMoved' ? 'none' : 'left', clickCount: 1 })
     },
-    async choose(selector, file) {
-      const { root } = await send('DOM.getDocument', {})
-      const { nodeId } = await send('DOM.querySelector', { nodeId: (root as { nodeId: number }).nodeId, selector })
-      await send('DOM.setFileInputFiles', { nodeId, files: [file] })
+    async choose(expression, file) {
+      const { result } = await send('Runtime.evaluate', { expression })
+      await send('DOM.setFileInputFiles', { objectId: (result as { objectId: string }).objectId, files: [file] })
     },
     async screenshot() {
       return Buffer.from((await send('Page.captureScreenshot', { format: 'png' }))['data'] as string, 'base64')

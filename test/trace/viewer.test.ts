@@ -32,22 +32,24 @@ async function open(t: { teardown(run: () => Promise<void>): void }, file: Trace
   return page
 }
 
+const root = "document.getElementById('viewer').shadowRoot"
+
 /** Waits until what was asked for is on the canvas. */
 const drawn = (page: Page) => page.evaluate('new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r)))')
-const text = (page: Page, id: string) => page.evaluate<string>(`document.getElementById(${JSON.stringify(id)}).textContent`)
+const text = (page: Page, id: string) => page.evaluate<string>(`${root}.getElementById(${JSON.stringify(id)}).textContent`)
 const press = async (page: Page, key: string) => {
   await page.press(key)
   await drawn(page)
 }
 const type = (page: Page, id: string, words: string, event: string) =>
   page.evaluate(
-    `{ const field = document.getElementById('${id}'); field.value = ${JSON.stringify(words)}; field.dispatchEvent(new Event('${event}')) }`,
+    `{ const field = ${root}.getElementById('${id}'); field.value = ${JSON.stringify(words)}; field.dispatchEvent(new Event('${event}')) }`,
   )
 
 /** Pixels of a canvas that differ from the one in its lower left corner, and how many colours there are. */
 const ink = (page: Page, id: string) =>
   page.evaluate<{ pixels: number; colours: number }>(`{
-    const canvas = document.getElementById('${id}')
+    const canvas = ${root}.getElementById('${id}')
     const data = new Uint32Array(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.buffer)
     const ground = data[data.length - canvas.width]
     ;({ pixels: data.filter((pixel) => pixel !== ground).length, colours: new Set(data).size })
@@ -65,21 +67,21 @@ t.test('the page stands alone', async (t) => {
 })
 
 t.test('Chromium shows a run that failed', { skip: noChromium() }, async (t) => {
-  const page = await open(t, failing)
-  t.match(
-    await text(page, 'status'),
-    new RegExp(`${failing.records.length.toLocaleString('en')} of ${failing.records.length.toLocaleString('en')} events`),
-  )
+  const page = await open(t, { ...failing, header: { ...failing.header, title: '<b>Title</b>', question: '<i>Why?</i>' } })
+  t.same([await text(page, 'title'), await text(page, 'question')], ['<b>Title</b>', '<i>Why?</i>'])
+  t.match(await text(page, 'status'), new RegExp(` of ${failing.records.length.toLocaleString('en')} events`))
   const { pixels, colours } = await ink(page, 'diagram')
   t.ok(pixels > 20_000 && colours > 20, `the diagram is drawn: ${pixels} pixels, ${colours} colours`)
   t.ok((await ink(page, 'map')).pixels > 1_000, 'so is the map')
 
   await press(page, 'v')
-  t.match(await text(page, 'details'), /violation: Pod "web-1" is bound twice <\/script>/, 'the first violation is found')
+  t.match(await text(page, 'details'), /violationPod "web-1" is bound twice <\/script>/, 'the first violation is found')
   await press(page, 'Escape')
   await press(page, 'c')
-  t.match(await text(page, 'details'), /fault: killed by the scenario/)
+  t.match(await text(page, 'details'), /faultkilled by the scenario/)
 
+  await press(page, 'a')
+  await press(page, 'h')
   await type(page, 'search', 'POST /apis/coordination', 'input')
   const total = Number(/of (\d+)$/.exec(await text(page, 'found'))?.[1])
   const expected = failing.records.filter(({ detail, type }) => detail?.startsWith('POST /apis/coordination') && type === 'call').length
@@ -110,6 +112,21 @@ t.test('Chromium shows a run that failed', { skip: noChromium() }, async (t) => 
   t.same(page.complaints, [], 'and nothing was complained of')
 })
 
+t.test('seed 7 opens on its first fault, with a header that has only the required fields', { skip: noChromium() }, async (t) => {
+  const page = await open(t, await recordRun('7'))
+  const status = await text(page, 'status')
+  t.match(await text(page, 'details'), /killed by the scenario.*Raft roleleader, term/)
+  t.match(status, / [3-6] of \d\d actors .* heartbeat events folded .* arrows in view: \d\d/)
+  await press(page, 'h')
+  t.notMatch(await text(page, 'status'), 'folded')
+  await type(page, 'search', 'scheduler#1 sent', 'input')
+  await press(page, 'n')
+  t.match(await text(page, 'details'), 'scheduler, incarnation 1', 'search reaches hidden actors')
+  await press(page, 'a')
+  t.match(await text(page, 'status'), / (\d\d) of \1 actors/)
+  t.same(page.complaints, [])
+})
+
 t.test('a second run is compared, and a damaged one refused', { skip: noChromium() }, async (t) => {
   const at = Math.floor(failing.records.length / 2)
   const changed = failing.records.map((record, i): TraceRecord => (i === at ? { ...record, detail: 'something else' } : record))
@@ -123,20 +140,21 @@ t.test('a second run is compared, and a damaged one refused', { skip: noChromium
 
   const file = join(dir, 'same.ndjson')
   writeFileSync(file, formatTrace(failing))
-  await page.choose('#other', file)
+  await page.choose(`${root}.getElementById('other')`, file)
   await page.evaluate(
-    `new Promise((r) => { const look = () => document.getElementById('banner').textContent.includes('identical') ? r() : setTimeout(look, 10); look() })`,
+    `new Promise((r) => { const look = () => ${root}.getElementById('banner').textContent.includes('identical') ? r() : setTimeout(look, 10); look() })`,
   )
   writeFileSync(file, formatTrace(failing).replace('"troupeTrace":1', '"troupeTrace":9'))
-  await page.choose('#other', file)
+  await page.choose(`${root}.getElementById('other')`, file)
   await page.evaluate(
-    `new Promise((r) => { const look = () => document.getElementById('banner').textContent.includes('version is 9') ? r() : setTimeout(look, 10); look() })`,
+    `new Promise((r) => { const look = () => ${root}.getElementById('banner').textContent.includes('version is 9') ? r() : setTimeout(look, 10); look() })`,
   )
   t.same(page.complaints, [])
 })
 
 t.test('sixty thousand events are scrolled, zoomed and searched', { skip: noChromium() }, async (t) => {
   const page = await open(t, manyEvents(60_000))
+  await press(page, 'a')
   t.match(await text(page, 'status'), /60,000 of 60,000 events/)
   const began = performance.now()
   for (const key of ['End', 'PageUp', '0', 'Home', '+', '+', 't', '0', 't']) await press(page, key)

@@ -1,6 +1,7 @@
 /** What `troupe sim` prints: runs, the lines that replay them, and what a sweep went through. */
-import { formatPlan } from '../../chaos/plan.js'
+
 import { type Coverage, missing } from '../../sim/coverage.js'
+import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
 import { print, table } from '../output.js'
 
@@ -19,25 +20,6 @@ export function show({ spec, result }: Played, json: boolean): void {
       ...(ok ? [] : [message, ...(faults ? [`faults: ${faults}`] : []), `replay: ${replayLine(spec)}`]),
     ].join('\n'),
   )
-}
-
-/** The command that plays this run again. */
-export function replayLine(spec: RunSpec): string {
-  const { seed, scenario, scenarioFile, strategy, schedule, plan, targets = [], mutants = [] } = spec
-  const words = ['troupe sim', `--seed ${quoted(seed)}`]
-  if (scenarioFile !== undefined) words.push(`--scenario-file ${quoted(scenarioFile)}`)
-  else if (scenario && scenario !== 'crashes') words.push(`--scenario ${scenario}`)
-  if (strategy && strategy !== 'random' && (schedule === undefined || strategy === 'swarm' || strategy.startsWith('directed')))
-    words.push(`--strategy ${strategy}`)
-  if (schedule !== undefined) words.push(`--schedule '${schedule}'`)
-  if (targets.length > 0) words.push(`--target ${targets.map(quoted).join(' ')}`)
-  if (plan) words.push(`--plan ${quoted(JSON.stringify(JSON.parse(formatPlan(plan))))}`)
-  if (mutants.length > 0) words.push(`--mutant ${mutants.join(' ')}`)
-  return words.join(' ')
-}
-
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 }
 
 /** Tables of what a sweep went through, and what it never saw. */

@@ -3,12 +3,13 @@ import { setMaxListeners } from 'node:events'
 import { createInterface } from 'node:readline'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
+import { replayLine } from '../../sim/replay-line.js'
 import type { RunSpec } from '../../sim/run.js'
 import type { Steppable } from '../../sim/stepper/session.js'
+import { ignoreAbandonedCalls } from '../../study/drivers/abandoned-calls.js'
+import { saveTrace } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
-import { saveTrace } from './save-trace.js'
 import { planOf } from './sim.js'
-import { replayLine } from './sim-show.js'
 
 export interface StepOptions {
   /** Default '1', or the lesson's own. */
@@ -35,6 +36,7 @@ export async function step(options: StepOptions): Promise<number> {
   const { formatAnswer } = await import('../../sim/stepper/text.js')
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
+  ignoreAbandonedCalls()
   const { run, schedule } = options.lesson === undefined ? await simulation(options) : await lesson(options.lesson, options)
   const { json = false } = options
   const stepper = await createStepper(run, { schedule })

@@ -2,9 +2,9 @@
 import { setMaxListeners } from 'node:events'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import type { LessonOptions } from '../../study/play.js'
+import { saveTrace, traceFormatOf } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { saveTrace, traceFormatOf } from './save-trace.js'
 
 export async function list({ json = false }: { readonly json?: boolean }): Promise<number> {
   const { lessons } = await import('../../study/catalogue.js')

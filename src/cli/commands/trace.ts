@@ -1,32 +1,27 @@
 /** `troupe trace`: the messages of a simulated run, of a running cluster or of a trace file, in whatever form; and where two runs part. */
 import { setMaxListeners } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
-import type { RunSpec } from '../../sim/run.js'
-import { formatColumns } from '../../trace/columns.js'
 import { firstDivergence, formatDivergence } from '../../trace/difference.js'
-import { readViewerScript } from '../../trace/drivers/viewer-script.js'
+import { renderTrace, type TraceFormat, writeText } from '../../trace/drivers/save.js'
 import type { TraceFile } from '../../trace/event.js'
-import { formatTrace, parseTrace } from '../../trace/file.js'
-import { formatHtml } from '../../trace/html.js'
-import { formatMermaid } from '../../trace/mermaid.js'
-import { formatPerfetto } from '../../trace/perfetto.js'
+import { parseTrace } from '../../trace/file.js'
 import { keepTrace } from '../../trace/recorder.js'
-import { readRun } from '../../trace/run.js'
-import { formatShiviz } from '../../trace/shiviz.js'
 import { receiveText } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { find } from '../registry.js'
-
-export type TraceFormat = 'ndjson' | 'html' | 'perfetto' | 'shiviz' | 'mermaid' | 'columns'
+import { planOf } from './sim.js'
 
 export interface TraceExportOptions {
   readonly format: TraceFormat
   readonly seed?: string
   /** With a seed, as `troupe sim` takes them. */
   readonly scenario?: string
+  readonly scenarioFile?: string
+  readonly plan?: string
+  readonly mutant?: readonly string[]
   readonly strategy?: string
   readonly schedule?: string
   readonly input?: string
@@ -46,7 +41,7 @@ export async function exportTrace(options: TraceExportOptions): Promise<number> 
   if (compare !== undefined && format !== 'html')
     throw new CodedError('InvalidOption', `Cannot export the trace: --compare requires the html format, not ${format}`)
   const file = await sourceOf(options)
-  const other = compare === undefined ? undefined : await traceOf(compare)
+  const other = compare === undefined ? undefined : await traceOf(compare, options)
   const text = await renderTrace(file, options, other)
   if (options.output === undefined) await writeOut(text)
   else {
@@ -56,30 +51,36 @@ export async function exportTrace(options: TraceExportOptions): Promise<number> 
   return exitCodes.ok
 }
 
-function sourceOf({ seed, input, name, duration, scenario, strategy, schedule }: TraceExportOptions): Promise<TraceFile> {
-  const given = [seed, input, name].filter((source) => source !== undefined)
-  if (given.length !== 1) throw new CodedError('InvalidOption', 'Cannot export a trace: specify exactly one of --seed, --input and --name')
-  if (seed !== undefined) return recordSimulation({ seed, scenario, strategy, schedule })
-  if (scenario !== undefined || strategy !== undefined || schedule !== undefined)
-    throw new CodedError('InvalidOption', 'Cannot export a trace: --scenario, --strategy and --schedule require --seed')
+function sourceOf(options: TraceExportOptions): Promise<TraceFile> {
+  const { input, name, duration, scenario, scenarioFile, strategy, schedule, plan, mutant } = options
+  const seed = options.seed ?? (scenarioFile !== undefined && input === undefined && name === undefined ? '1' : undefined)
+  const refuse = (why: string) => new CodedError('InvalidOption', `Cannot export a trace: ${why}`)
+  if ([seed, input, name].filter((source) => source !== undefined).length !== 1)
+    throw refuse('specify exactly one of --seed, --input and --name')
+  if (scenario !== undefined && scenarioFile !== undefined) throw refuse('use either --scenario or --scenario-file')
+  if (seed !== undefined) return recordSimulation(seed, options)
+  if ([scenarioFile, plan, mutant, scenario, strategy, schedule].some((value) => value !== undefined))
+    throw refuse('--scenario-file, --plan, --mutant, --scenario, --strategy and --schedule require --seed')
   return input === undefined ? recordCluster(name ?? '', duration) : readTrace(input)
 }
 
-/** A trace by what the command line calls it: a file, or seed:S. */
-function traceOf(word: string): Promise<TraceFile> {
-  return word.startsWith('seed:') ? recordSimulation({ seed: word.slice('seed:'.length) }) : readTrace(word)
+/** `word` is a file, or seed:S for another seed of the same scenario. */
+function traceOf(word: string, { schedule: _, ...options }: Partial<TraceExportOptions> = {}): Promise<TraceFile> {
+  return word.startsWith('seed:') ? recordSimulation(word.slice('seed:'.length), options) : readTrace(word)
 }
 
-async function recordSimulation(spec: RunSpec): Promise<TraceFile> {
+async function recordSimulation(seed: string, options: Partial<TraceExportOptions>): Promise<TraceFile> {
+  const { scenario, scenarioFile, strategy, schedule, mutant: mutants } = options
   const { playRun } = await import('../../sim/run.js')
-  const { simulatedEpochMs } = await import('../../sim/world.js')
+  const { simulationHeader } = await import('../../sim/world.js')
+  const own = scenarioFile === undefined ? undefined : await (await import('../../jobs/scenario-file.js')).loadScenario(scenarioFile)
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   const trace = keepTrace()
-  const { ok, message } = await playRun(spec, { turn: nextTurn, trace })
-  const { seed } = spec
+  const spec = { seed, scenario, strategy, schedule, mutants, plan: await planOf(options.plan) }
+  const { ok, message } = await playRun(spec, { turn: nextTurn, trace, scenario: own })
   if (!ok) process.stderr.write(`seed ${seed} FAILED: ${message}\n`)
-  return { header: { troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed }, records: trace.records }
+  return { header: simulationHeader(seed, own?.presentation), records: trace.records }
 }
 
 async function recordCluster(name: string, durationMs: number): Promise<TraceFile> {
@@ -103,14 +104,6 @@ async function readTrace(path: string): Promise<TraceFile> {
   }
 }
 
-export async function writeText(path: string, text: string): Promise<void> {
-  try {
-    await writeFile(path, text)
-  } catch (error) {
-    throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`, { cause: error })
-  }
-}
-
 /** Resolves when it has left this process: a pipe takes its time. */
 function writeOut(text: string): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -122,29 +115,6 @@ function writeOut(text: string): Promise<void> {
     process.stdout.once('error', done)
     process.stdout.write(text, done)
   })
-}
-
-/** A trace in this form. */
-export async function renderTrace(
-  file: TraceFile,
-  { format, lines }: Pick<TraceExportOptions, 'format' | 'lines'>,
-  other?: TraceFile,
-): Promise<string> {
-  const run = () => readRun(file.header, file.records)
-  switch (format) {
-    case 'ndjson':
-      return formatTrace(file)
-    case 'html':
-      return formatHtml(file, { script: await readViewerScript(), ...(other ? { other } : {}) })
-    case 'perfetto':
-      return formatPerfetto(run())
-    case 'shiviz':
-      return formatShiviz(run())
-    case 'mermaid':
-      return formatMermaid(run(), lines === undefined ? {} : { linesMax: lines })
-    case 'columns':
-      return formatColumns(run(), { width: process.stdout.columns ?? 200, colour: process.stdout.isTTY === true })
-  }
 }
 
 export interface TraceDiffOptions {

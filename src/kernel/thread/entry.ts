@@ -62,6 +62,7 @@ async function playActor<P extends Protocol, Config, Ports>(
   const leave = (code: number) => {
     if (hasLeft) return
     hasLeft = true
+    traces.flush()
     if (code !== 0) post({ type: 'dead' })
     actor?.halt()
     stopBeat()
@@ -122,7 +123,6 @@ async function playActor<P extends Protocol, Config, Ports>(
   serveControl(start.control, {
     async stop() {
       await actor?.stop()
-      traces.flush()
       leave(0)
     },
     health: () => ({ ...(actor?.health() ?? idle), heapBytes: process.memoryUsage().heapUsed }),

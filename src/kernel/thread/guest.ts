@@ -81,7 +81,10 @@ export async function joinAsGuest<P extends Protocol>(
         }
       }
     },
-    leave: async () => actor?.stop(),
+    async leave() {
+      await actor?.stop()
+      traces.flush()
+    },
   }
   const recording = directory.recording()
   if (recording) await traces.begin(recording)

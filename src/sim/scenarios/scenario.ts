@@ -6,6 +6,7 @@ import { describeViolation, type Violation } from '../../chaos/invariants/violat
 import type { Plan } from '../../chaos/plan.js'
 import type { RandomPlanOptions } from '../../chaos/random-plan.js'
 import type { ChaosResult } from '../../chaos/result.js'
+import type { TracePresentation } from '../../trace/event.js'
 import type { OwnActor } from '../own-actor.js'
 import type { Stagehand } from '../stagehand.js'
 import type { SimulateOptions } from '../world.js'
@@ -35,6 +36,7 @@ export interface ScenarioOptions {
 export interface Scenario {
   readonly name: string
   readonly description: string
+  readonly presentation?: TracePresentation
   /** Who is on stage: see SimulateOptions.cast. */
   readonly cast: NonNullable<SimulateOptions['cast']>
   readonly nodes?: number

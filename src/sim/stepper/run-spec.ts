@@ -19,6 +19,7 @@ export function steppableRun(spec: RunSpec, { turn, scenario, replay }: Around):
   const of = (schedule: string): RunSpec => ({ ...spec, strategy: drawing, schedule })
   return {
     seed: spec.seed,
+    presentation: scenario?.presentation,
     play: (schedule, around) => playRun(of(schedule), { turn, scenario, ...around }),
     replay: (schedule) => replay(of(schedule)),
   }

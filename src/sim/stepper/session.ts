@@ -3,7 +3,7 @@
  * play the run again from its start, up to an earlier happening (stepper.ts).
  */
 import type { StageEvent } from '../../kernel/recording.js'
-import type { TraceRecord } from '../../trace/event.js'
+import type { TracePresentation, TraceRecord } from '../../trace/event.js'
 import { createTraceRecorder, type TraceRecorder } from '../../trace/recorder.js'
 import { formatDeviations } from '../schedule/script.js'
 import type { Deviation } from '../schedule/strategy.js'
@@ -13,6 +13,7 @@ import type { DrivenWorld } from '../world.js'
 /** A run that can be played from its start under any schedule, always in the same way: a scenario or a lesson under a seed. */
 export interface Steppable {
   readonly seed: string
+  readonly presentation?: TracePresentation | undefined
   /** Plays it, as far as `drive` lets it. Rejects with code 'InvalidOption' for what cannot be played. */
   play(schedule: string, around: { readonly drive: (world: DrivenWorld) => Promise<void>; readonly trace: TraceRecorder }): Promise<unknown>
   /** The command that plays it to its end under this schedule. */
@@ -27,6 +28,8 @@ export interface Session {
   readonly at: number
   /** The trace so far. */
   readonly records: readonly TraceRecord[]
+  /** For each record, the number of events that had run when it was made. */
+  readonly recordedAt: readonly number[]
   upcoming(): Upcoming
   /** Lets one thing happen; `choice` is an index of upcoming().candidates, by default the script's. False when the run is over. */
   step(choice?: number): Promise<boolean>
@@ -45,7 +48,12 @@ export async function openSession(run: Steppable, script: readonly Deviation[], 
 
 function begin(run: Steppable, schedule: string): Promise<Session> {
   const records: TraceRecord[] = []
-  const recorder = createTraceRecorder((record) => records.push(record))
+  const recordedAt: number[] = []
+  let driven: DrivenWorld | undefined
+  const recorder = createTraceRecorder((record) => {
+    records.push(record)
+    recordedAt.push(driven?.timeline.events ?? 0)
+  })
   let closed = false
   // What an abandoned world does at its end is no part of the run.
   const trace: TraceRecorder = {
@@ -57,12 +65,13 @@ function begin(run: Steppable, schedule: string): Promise<Session> {
       trace,
       drive: (world) =>
         new Promise<void>((release) => {
+          driven = world
           const close = async () => {
             closed = true
             release()
             await playing
           }
-          settle(world).then(() => resolve(sessionOf(world, records, recorder, close)), reject)
+          settle(world).then(() => resolve(sessionOf(world, { records, recordedAt }, recorder, close)), reject)
         }),
     })
     playing.catch(reject)
@@ -74,7 +83,12 @@ async function settle({ timeline }: DrivenWorld): Promise<void> {
   await timeline.run(() => true, { virtualMs: 0 })
 }
 
-function sessionOf(world: DrivenWorld, records: readonly TraceRecord[], recorder: TraceRecorder, close: () => Promise<void>): Session {
+function sessionOf(
+  world: DrivenWorld,
+  trace: Pick<Session, 'records' | 'recordedAt'>,
+  recorder: TraceRecorder,
+  close: () => Promise<void>,
+): Session {
   const { timeline } = world
   const virtualMs = Number.POSITIVE_INFINITY
   let judged = false
@@ -88,7 +102,7 @@ function sessionOf(world: DrivenWorld, records: readonly TraceRecord[], recorder
   const isOver = () => world.over() !== undefined
   return {
     world,
-    records,
+    ...trace,
     get events() {
       return timeline.events
     },

@@ -9,7 +9,7 @@ import { CodedError } from '../../base/errors.js'
 import type { TraceFile, TraceRecord } from '../../trace/event.js'
 import { formatDeviations, parseDeviations } from '../schedule/script.js'
 import type { Deviation } from '../schedule/strategy.js'
-import { simulatedEpochMs } from '../world.js'
+import { simulationHeader } from '../world.js'
 import { type Happening, happeningOf } from './happening.js'
 import { type ActorState, readObject, stateOf } from './look.js'
 import { openSession, type Session, type Steppable } from './session.js'
@@ -60,6 +60,10 @@ export interface Stepper {
   back(count?: number): Promise<Move>
   /** Goes on until it happens, at least by one; stays when it does not happen any more: `found` is false. Throws 'Behind' for a place that is. */
   runTo(target: Target): Promise<Move>
+  /** Runs until a new trace record matches, or to the end. */
+  forwardTo(matches: (record: TraceRecord, index: number) => boolean): Promise<void>
+  /** Goes back to the first or last earlier event that made a matching record. Stays if there is none. */
+  backTo(which: 'first' | 'last', matches: (record: TraceRecord) => boolean): Promise<void>
   /** Keeps this place under the branch's name and goes on under a new one. Throws 'BranchExists'. */
   fork(name: string): Place
   /** Goes to where that branch was left. Throws 'NoSuchBranch'. */
@@ -159,6 +163,15 @@ export async function createStepper(run: Steppable, { schedule = '' }: { readonl
       // It is not to come: one is where one was.
       return { ...(await goTo(script, events)), found }
     },
+    async forwardTo(matches) {
+      let seen = session.records.length
+      await session.run(() => session.records.slice(seen).some((record) => matches(record, seen++)))
+    },
+    async backTo(which, matches) {
+      const earlier = session.recordedAt.filter((events, i) => events < session.events && matches(session.records[i] as TraceRecord))
+      const events = earlier.at(which === 'first' ? 0 : -1)
+      if (events !== undefined) await goTo(script, events)
+    },
     fork(name) {
       if (name === branch || left.has(name)) throw new CodedError('BranchExists', `Cannot fork "${name}": the branch already exists`)
       left.set(branch, { script: [...script], events: session.events })
@@ -187,7 +200,7 @@ export async function createStepper(run: Steppable, { schedule = '' }: { readonl
     actors: () => session.world.host.living().map(({ address }) => address.name),
     object: (kind, name, namespace) => readObject(() => openSession(run, script, session.events), { kind, name, namespace }),
     trace: () => ({
-      header: { troupeTrace: 1, source: 'simulation', epochMs: simulatedEpochMs, seed: run.seed },
+      header: simulationHeader(run.seed, run.presentation),
       records: [...session.records],
     }),
     close: () => session.close(),

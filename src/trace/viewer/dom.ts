@@ -16,6 +16,7 @@ export interface Element {
   hidden: boolean
   disabled: boolean
   checked: boolean
+  readonly open: boolean
   type: string
   title: string
   className: string
@@ -59,10 +60,10 @@ export interface Pen {
   moveTo(x: number, y: number): void
   lineTo(x: number, y: number): void
   rect(x: number, y: number, width: number, height: number): void
+  roundRect(x: number, y: number, width: number, height: number, radius: number): void
   arc(x: number, y: number, radius: number, from: number, to: number): void
   fill(): void
   stroke(): void
-  clip(): void
   save(): void
   restore(): void
   translate(x: number, y: number): void
@@ -86,23 +87,33 @@ export interface InputEvent {
   readonly offsetY: number
   readonly buttons: number
   readonly pointerId: number
-  readonly target: Element
+  composedPath(): readonly [Element, ...unknown[]]
+  stopPropagation(): void
   preventDefault(): void
 }
 
 interface Document {
   readonly documentElement: Element
-  readonly activeElement: Element | null
   getElementById(id: string): Element | null
   createElement(name: string): Element
 }
+
+/** ShadowRoot. */
+export interface Root extends Pick<Element, 'append' | 'addEventListener'>, Pick<Document, 'getElementById'> {
+  adoptedStyleSheets: object[]
+}
+
+type Observer = new (listener: () => void) => { observe(target: Element, options?: object): void; disconnect(): void }
 
 interface Window {
   readonly devicePixelRatio: number
   addEventListener(type: string, listener: (event: InputEvent) => void): void
   requestAnimationFrame(run: () => void): number
   getComputedStyle(element: Element): Style
-  matchMedia(query: string): { addEventListener(type: 'change', listener: () => void): void }
+  matchMedia(query: string): Record<'addEventListener' | 'removeEventListener', (type: 'change', listener: () => void) => void>
+  readonly CSSStyleSheet: new () => { replaceSync(text: string): void }
+  readonly ResizeObserver: Observer
+  readonly MutationObserver: Observer
 }
 
 declare const document: Document
@@ -111,9 +122,32 @@ declare const window: Window
 export const browser = window
 export const page = document
 
-/** The element of the page with this id; it is there, or the page is not ours. */
-export function element(id: string): Element {
-  const found = document.getElementById(id)
+/** Gives `host` a shadow root. A constructed style sheet needs no exception in a Content Security Policy. */
+export function attachRoot(host: object, style: string, children: readonly Element[]): Root {
+  const root = (host as { attachShadow(options: { mode: 'open' }): Root }).attachShadow({ mode: 'open' })
+  const sheet = new window.CSSStyleSheet()
+  sheet.replaceSync(style)
+  root.adoptedStyleSheets = [sheet]
+  root.append(...children)
+  return root
+}
+
+/** Calls `changed` when the element's size or the page's theme may have changed. Returns a function that stops observing. */
+export function observeAppearance(target: Element, changed: () => void): () => void {
+  const [size, theme] = [new window.ResizeObserver(changed), new window.MutationObserver(changed)]
+  const system = window.matchMedia('(prefers-color-scheme: dark)')
+  size.observe(target)
+  theme.observe(document.documentElement, { attributes: true })
+  system.addEventListener('change', changed)
+  return () => {
+    size.disconnect()
+    theme.disconnect()
+    system.removeEventListener('change', changed)
+  }
+}
+
+export function element(root: Pick<Root, 'getElementById'>, id: string): Element {
+  const found = root.getElementById(id)
   if (!found) throw new Error(`Cannot show the run: the page has no "${id}"`)
   return found
 }

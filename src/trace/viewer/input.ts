@@ -1,58 +1,49 @@
-/** What keys, pointer, wheel and buttons of the page mean; what they do is main.ts'. */
-import { browser, type Canvas, element, type InputEvent, page } from './dom.js'
-import { headHeight } from './draw.js'
+/** Maps keys, the pointer and the toolbar to the viewer's commands. */
+import { type Canvas, element, type InputEvent, type Root } from './dom.js'
+import type { Viewport } from './viewport.js'
 
 export interface Commands {
-  readonly diagram: Canvas
-  readonly map: Canvas
-  scrollBy(pixels: number): void
-  slideBy(pixels: number): void
-  /** 0 to 1 of the whole run. */
-  scrollToShare(share: number): void
-  scrollToEnd(end: boolean): void
-  pageHeight(): number
-  zoomBy(factor: number, at?: number): void
-  fit(): void
-  turnAxis(): void
+  readonly root: Root
+  readonly viewport: Viewport
+  toggleActors(): void
+  toggleHeartbeats(): void
   /** Outside with negative coordinates. */
   hover(x: number, y: number): void
-  selectAt(x: number, y: number): void
+  select(record: number): void
   step(by: 1 | -1, anyActor: boolean): void
   toPartner(kind: 'sent' | 'received'): void
   search(): void
   nextMatch(by: 1 | -1): void
   toViolation(): void
   toCrash(): void
-  followRequest(): void
-  followObject(): void
-  followText(object: string): void
+  followSelected(what: 'request' | 'object'): void
+  follow(what: { readonly object: string }): void
   release(): void
   swap(): void
   toDivergence(): void
   compareWith(text: Promise<string>, name: string): void
-  redraw(): void
-  recolour(): void
 }
 
 const lineHeight = 18
 
-/** Listens to everything. */
-export function listen(commands: Commands): void {
+export function listen(commands: Commands, keyboard: Pick<Root, 'addEventListener'>): void {
   listenToPointer(commands)
   listenToControls(commands)
-  browser.addEventListener('keydown', (event) => {
-    if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event)) return
+  keyboard.addEventListener('keydown', (event) => {
+    if (event.ctrlKey || event.metaKey || event.altKey) return
+    // The embedding page cannot see into the shadow root, and would take these keys for its shortcuts.
+    if (isTyping(event) || element(commands.root, 'keys').open) return event.stopPropagation()
     const run = keyOf(event, commands)
     if (!run) return
     event.preventDefault()
     run()
   })
-  browser.addEventListener('resize', () => commands.redraw())
-  browser.matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => commands.recolour())
 }
 
 /** Keys belong to the field that has the focus; Escape leaves it. */
-function isTyping({ key, target }: InputEvent): boolean {
+function isTyping(event: InputEvent): boolean {
+  const { key } = event
+  const [target] = event.composedPath()
   const field = target.tagName === 'SELECT' || (target.tagName === 'INPUT' && target.type !== 'checkbox')
   const pressing = (target.tagName === 'BUTTON' || target.tagName === 'SUMMARY') && (key === 'Enter' || key === ' ')
   if (field && key === 'Escape') target.blur()
@@ -60,46 +51,51 @@ function isTyping({ key, target }: InputEvent): boolean {
 }
 
 function keyOf({ key, shiftKey }: InputEvent, commands: Commands): (() => void) | undefined {
+  const { root, viewport } = commands
   const keys: Readonly<Record<string, () => void>> = {
     ArrowDown: () => commands.step(1, shiftKey),
     ArrowUp: () => commands.step(-1, shiftKey),
     ArrowLeft: () => commands.toPartner('sent'),
     ArrowRight: () => commands.toPartner('received'),
-    PageDown: () => commands.scrollBy(commands.pageHeight() * 0.9),
-    PageUp: () => commands.scrollBy(-commands.pageHeight() * 0.9),
-    Home: () => commands.scrollToEnd(false),
-    End: () => commands.scrollToEnd(true),
-    '+': () => commands.zoomBy(1.35),
-    '=': () => commands.zoomBy(1.35),
-    '-': () => commands.zoomBy(1 / 1.35),
-    '0': () => commands.fit(),
-    t: () => commands.turnAxis(),
-    '/': () => element('search').select(),
+    PageDown: () => viewport.scrollBy(viewport.height * 0.9),
+    PageUp: () => viewport.scrollBy(-viewport.height * 0.9),
+    Home: () => viewport.scrollToShare(0),
+    End: () => viewport.scrollToShare(1),
+    '+': () => viewport.zoomBy(1.35),
+    '=': () => viewport.zoomBy(1.35),
+    '-': () => viewport.zoomBy(1 / 1.35),
+    '0': () => viewport.fit(),
+    t: () => viewport.toggleAxis(),
+    '/': () => element(root, 'search').select(),
     n: () => commands.nextMatch(1),
     N: () => commands.nextMatch(-1),
     v: () => commands.toViolation(),
     c: () => commands.toCrash(),
-    r: () => commands.followRequest(),
-    o: () => commands.followObject(),
+    r: () => commands.followSelected('request'),
+    o: () => commands.followSelected('object'),
+    a: () => commands.toggleActors(),
+    h: () => commands.toggleHeartbeats(),
     x: () => commands.swap(),
     d: () => commands.toDivergence(),
-    '?': () => element('keys').showModal(),
+    '?': () => element(root, 'keys').showModal(),
     Escape: () => commands.release(),
   }
   return keys[key]
 }
 
 function listenToPointer(commands: Commands): void {
-  const { diagram, map } = commands
+  const { root, viewport } = commands
+  const [diagram, map] = [element(root, 'diagram') as Canvas, element(root, 'map') as Canvas]
   diagram.addEventListener(
     'wheel',
     (event) => {
       event.preventDefault()
-      const unit = event.deltaMode === 1 ? lineHeight : event.deltaMode === 2 ? commands.pageHeight() : 1
-      if (event.ctrlKey || event.metaKey) return commands.zoomBy(Math.exp(-event.deltaY * unit * 0.002), event.offsetY - headHeight)
-      if (event.shiftKey) return commands.slideBy((event.deltaY || event.deltaX) * unit)
-      commands.scrollBy(event.deltaY * unit)
-      if (event.deltaX !== 0) commands.slideBy(event.deltaX * unit)
+      const unit = event.deltaMode === 1 ? lineHeight : event.deltaMode === 2 ? viewport.height : 1
+      if (event.ctrlKey || event.metaKey)
+        return viewport.zoomBy(Math.exp(-event.deltaY * unit * 0.002), event.offsetY - viewport.layout.headHeight)
+      if (event.shiftKey) return viewport.slideBy((event.deltaY || event.deltaX) * unit)
+      viewport.scrollBy(event.deltaY * unit)
+      if (event.deltaX !== 0) viewport.slideBy(event.deltaX * unit)
     },
     { passive: false },
   )
@@ -112,51 +108,54 @@ function listenToPointer(commands: Commands): void {
     const [dx, dy] = [dragged.x - event.offsetX, dragged.y - event.offsetY]
     if (!dragged.moved && Math.abs(dx) + Math.abs(dy) < 5) return
     diagram.setPointerCapture(event.pointerId)
-    commands.scrollBy(dy)
-    commands.slideBy(dx)
+    viewport.scrollBy(dy)
+    viewport.slideBy(dx)
     dragged = { x: event.offsetX, y: event.offsetY, moved: true }
   })
   diagram.addEventListener('pointerup', (event) => {
-    if (dragged && !dragged.moved) commands.selectAt(event.offsetX, event.offsetY)
+    if (dragged && !dragged.moved) commands.select(viewport.recordAt(event.offsetX, event.offsetY))
     dragged = undefined
   })
   diagram.addEventListener('pointerleave', () => commands.hover(-1, -1))
   const jump = (event: InputEvent) => {
     if (event.buttons === 0) return
     map.setPointerCapture(event.pointerId)
-    commands.scrollToShare(event.offsetY / map.getBoundingClientRect().height)
+    viewport.scrollToShare(event.offsetY / map.getBoundingClientRect().height)
   }
   map.addEventListener('pointerdown', jump)
   map.addEventListener('pointermove', jump)
 }
 
 function listenToControls(commands: Commands): void {
-  const click = (id: string, run: () => void) => element(id).addEventListener('click', run)
-  click('violation', commands.toViolation)
-  click('crash', commands.toCrash)
-  click('axis', commands.turnAxis)
-  click('zoom-in', () => commands.zoomBy(1.6))
-  click('zoom-out', () => commands.zoomBy(1 / 1.6))
-  click('fit', commands.fit)
-  click('swap', commands.swap)
-  click('help', () => element('keys').showModal())
+  const { root, viewport } = commands
+  const click = (id: string, run: () => void) => element(root, id).addEventListener('click', run)
+  click('violation', () => commands.toViolation())
+  click('crash', () => commands.toCrash())
+  click('everyone', () => commands.toggleActors())
+  click('heartbeats', () => commands.toggleHeartbeats())
+  click('axis', () => viewport.toggleAxis())
+  click('zoom-in', () => viewport.zoomBy(1.6))
+  click('zoom-out', () => viewport.zoomBy(1 / 1.6))
+  click('fit', () => viewport.fit())
+  click('swap', () => commands.swap())
+  click('help', () => element(root, 'keys').showModal())
   click('search-next', () => commands.nextMatch(1))
   click('search-previous', () => commands.nextMatch(-1))
-  const search = element('search')
+  const search = element(root, 'search')
   search.addEventListener('input', () => commands.search())
   search.addEventListener('keydown', (event) => {
     if (event.key !== 'Enter') return
     event.preventDefault()
     commands.nextMatch(event.shiftKey ? -1 : 1)
   })
-  const object = element('object')
-  object.addEventListener('change', () => commands.followText(object.value.trim()))
-  const other = element('other')
+  const object = element(root, 'object')
+  object.addEventListener('change', () => commands.follow({ object: object.value.trim() }))
+  const other = element(root, 'other')
   other.addEventListener('change', () => {
     const file = other.files?.[0]
     if (file) commands.compareWith(file.text(), file.name)
     // The same file may be chosen again.
     other.value = ''
-    page.activeElement?.blur()
+    other.blur()
   })
 }

@@ -3,12 +3,19 @@
  * arrows cross a stretch of it. Knows nothing of the page, so that 50,000 events are a matter of arrays.
  */
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
+import { isHeartbeat, isIncident } from '../focus.js'
+import { type RoleChange, raftRoles } from '../raft-roles.js'
 import type { Run } from '../run.js'
 import { type Span, spansOf } from '../spans.js'
 import { topicOf } from '../topic.js'
+import { rowHeight } from './layout.js'
 
 export interface Filter {
-  readonly hiddenActors: Set<string>
+  /** The actors to show; undefined for all. Does not apply while a request or object is followed. */
+  actors: Set<string> | undefined
+  /** Whether to show messages whose other end is a hidden actor. */
+  showsHiddenPeers: boolean
+  foldsHeartbeats: boolean
   /** Message types, and 'life' for what is no message. */
   readonly hiddenTypes: Set<string>
   /** '' for any. */
@@ -25,7 +32,13 @@ export interface Model {
   readonly run: Run
   /** The calls, by request. */
   readonly spans: ReadonlyMap<string, Span>
+  /** A record of each call, by request. */
+  readonly calls: ReadonlyMap<string | undefined, TraceRecord>
   readonly filter: Filter
+  /** Raft role changes, by position in Run.actors. */
+  readonly roles: readonly (readonly RoleChange[] | undefined)[]
+  /** The records whose row stands for a run of heartbeat events, with its length. */
+  readonly folds: ReadonlyMap<number, number>
   axis: Axis
   /** Pixels a row, on the axis of order; pixels a millisecond, on that of time. */
   zoom: number
@@ -55,12 +68,38 @@ const rowsPerBlock = 256
 /** Space above the first and below the last event, in pixels. */
 const margin = 14
 
-export function createModel(run: Run): Model {
+/** A shorter run of heartbeat events gets no row. */
+const foldEventsMin = 4
+
+function defaultFilter({ header }: Run): Filter {
+  const hiddenTypes = new Set(header.hiddenTypes ?? ['credit', 'end'])
+  return { actors: undefined, showsHiddenPeers: false, foldsHeartbeats: true, hiddenTypes, method: '', request: '', object: '' }
+}
+
+function foldHeartbeats(records: readonly TraceRecord[], shown: readonly number[], folds: Map<number, number>): number[] {
+  let first = -1
+  const rows = shown.filter((i) => {
+    if (!isHeartbeat(records[i] as TraceRecord)) first = -1
+    else if (first < 0) first = i
+    if (first >= 0) folds.set(first, (folds.get(first) ?? 0) + 1)
+    return first < 0 || first === i
+  })
+  return rows.filter((i) => (folds.get(i) ?? foldEventsMin) >= foldEventsMin)
+}
+
+/** The Raft role of actor `a` at a record; undefined if the trace does not show one. */
+export function roleAt({ roles }: Model, a: number, record: number): RoleChange | undefined {
+  const change = roles[a]?.findLast((one) => one.record <= record)
+  return change?.role === 'unknown' ? undefined : change
+}
+
+export function createModel(run: Run, filter = defaultFilter(run)): Model {
   const { records, partner } = run
   const spans = spansOf(run)
   const wayOf = (request: string | undefined) => (request === undefined ? undefined : (spans.get(request)?.root.request ?? request))
   const texts: (string | undefined)[] = []
-  const filter: Filter = { hiddenActors: new Set(), hiddenTypes: new Set(), method: '', request: '', object: '' }
+  const roles = raftRoles(records)
+  const folds = new Map<number, number>()
   const first = records[0]?.at ?? 0
   let rows = new Int32Array(0)
   let rowOf = new Int32Array(records.length)
@@ -69,7 +108,7 @@ export function createModel(run: Run): Model {
   let crossing: number[][] = []
 
   const passes = (record: TraceRecord, about: (objects: readonly string[]) => boolean): boolean => {
-    if (filter.hiddenActors.has(record.actor) || filter.hiddenTypes.has(topicOf(record))) return false
+    if (filter.hiddenTypes.has(topicOf(record))) return false
     if (!isMessage(record)) return true
     if (filter.method !== '' && record.method !== filter.method) return false
     if (filter.request !== '' && wayOf(record.request) !== wayOf(filter.request)) return false
@@ -83,11 +122,16 @@ export function createModel(run: Run): Model {
       exact ? objects.includes(filter.object) : objects.some((object) => object.includes(filter.object))
     let shown = [...records.keys()].filter((i) => passes(records[i] as TraceRecord, about))
     const following = filter.request !== '' || filter.object !== ''
-    const cast = new Set(shown.filter((i) => !following || isMessage(records[i] as TraceRecord)).map((i) => run.actorOf[i] as number))
-    // A start, a death, a violation is part of the story of those who are in it.
-    if (following) shown = shown.filter((i) => cast.has(run.actorOf[i] as number) || records[i]?.kind === 'violation')
-    for (const i of shown) if (records[i]?.kind === 'violation') cast.add(run.actorOf[i] as number)
-    columns = [...run.actors.keys()].filter((a) => cast.has(a))
+    const messages = () => shown.map((i) => records[i] as TraceRecord).filter(isMessage)
+    const actors = following ? new Set(messages().map(({ actor }) => actor)) : filter.actors
+    const hasLane = (name: string | undefined) => name === undefined || !actors || actors.has(name)
+    shown = shown.filter((i) => {
+      const record = records[i] as TraceRecord
+      return isIncident(record) || (hasLane(record.actor) && (following || filter.showsHiddenPeers || hasLane(record.peer)))
+    })
+    folds.clear()
+    if (filter.foldsHeartbeats && !following) shown = foldHeartbeats(records, shown, folds)
+    columns = [...run.actors.keys()].filter((a) => hasLane(run.actors[a]?.name))
     rows = Int32Array.from(shown)
     rowOf = new Int32Array(records.length).fill(-1)
     for (const [row, i] of rows.entries()) rowOf[i] = row
@@ -102,7 +146,7 @@ export function createModel(run: Run): Model {
   /** Row where the message sent in this row arrives; -1 when it is none, or its arrival is not shown. */
   const receivingRow = (row: number): number => {
     const i = rows[row] as number
-    const to = records[i]?.kind === 'sent' ? (partner[i] as number) : -1
+    const to = records[i]?.kind === 'sent' && !folds.has(i) ? (partner[i] as number) : -1
     return to < 0 ? -1 : (rowOf[to] as number)
   }
 
@@ -127,8 +171,11 @@ export function createModel(run: Run): Model {
     run,
     spans,
     filter,
+    folds,
+    calls: new Map(records.filter(({ type }) => type === 'call').map((record) => [record.request, record])),
+    roles: run.actors.map(({ name }) => roles.get(name)),
     axis: 'order',
-    zoom: 18,
+    zoom: rowHeight,
     top: 0,
     selected: -1,
     get rows() {
@@ -158,9 +205,9 @@ export function createModel(run: Run): Model {
     rowAt,
     arrows(firstRow, lastRow) {
       const block = Math.floor(firstRow / rowsPerBlock)
-      const found = (crossing[block] ?? []).slice()
+      const found = (crossing[block] ?? []).filter((i) => receivingRow(rowOf[i] as number) >= firstRow)
       for (let row = block * rowsPerBlock; row <= lastRow && row < rows.length; row++)
-        if (receivingRow(row) >= 0) found.push(rows[row] as number)
+        if (receivingRow(row) >= firstRow) found.push(rows[row] as number)
       return found
     },
     textOf(record) {

@@ -2,11 +2,13 @@
 import { isMessage, type TraceRecord, titleOf } from '../event.js'
 import { clockOf } from '../run.js'
 import { topicOf } from '../topic.js'
-import { button, type Element, element, make } from './dom.js'
-import type { Model } from './model.js'
+import { button, type Element, element, make, type Root } from './dom.js'
+import type { Drawn } from './draw.js'
+import { type Model, roleAt } from './model.js'
 
 /** What the panel asks of the viewer. */
 export interface PanelActions {
+  readonly root: Root
   select(record: number): void
   follow(what: { readonly request?: string; readonly object?: string }): void
   /** The filter was changed. */
@@ -15,7 +17,7 @@ export interface PanelActions {
 
 /** Shows the selected event, or how to begin. */
 export function showDetails(model: Model, actions: PanelActions): void {
-  const place = element('details')
+  const place = element(actions.root, 'details')
   const i = model.selected
   const record = model.run.records[i]
   if (!record) return place.replaceChildren(...overview(model))
@@ -32,16 +34,17 @@ export function showDetails(model: Model, actions: PanelActions): void {
     buttons.push(button('Follow request', 'Show the original request and every call made for it (r)', () => actions.follow({ request })))
   for (const object of record.objects?.slice(0, 4) ?? [])
     buttons.push(button(`Follow ${object}`, 'Show only events for this object (o)', () => actions.follow({ object })))
-  const fate = record.kind === 'sent' && partner < 0 ? 'Never handled: the receiver crashed or rejected it, or the run ended first.' : ''
+  const fate =
+    record.kind === 'sent' && partner < 0 ? 'Not handled: it was lost or rejected, or is still in flight where the trace ends.' : ''
   place.replaceChildren(
-    make('h2', {}, titleOf(record)),
-    make('p', {}, isMessage(record) ? (record.detail ?? '') : ''),
+    make('h2', { class: record.kind }, isMessage(record) ? titleOf(record) : record.kind),
+    make('p', { class: 'detail' }, record.detail ?? ''),
     make('p', {}, fate),
     make('div', { class: 'actions' }, ...buttons),
     make('dl', {}, ...facts(model, i, record, partner)),
     make('strong', {}, 'Vector clock'),
     clock(model, i, record),
-    make('p', {}, 'Blue: happened before. Orange: happened after. Faded: concurrent.'),
+    make('p', {}, 'Select an event to see what happened before it (blue), after it (orange) and concurrently (faded).'),
   )
 }
 
@@ -65,11 +68,14 @@ function overview({ run, rows }: Model): Element[] {
   ]
 }
 
-function facts({ run, spans }: Model, i: number, record: TraceRecord, partner: number): Element[] {
+function facts(model: Model, i: number, record: TraceRecord, partner: number): Element[] {
+  const { run, spans } = model
+  const raft = roleAt(model, run.actorOf[i] ?? -1, i)
   const other = run.records[partner]
   const travel = other ? `${Math.abs(other.at - record.at).toFixed(3)} ms` : undefined
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['Actor', `${record.actor}, incarnation ${record.incarnation}`],
+    ['Raft role', raft && `${raft.role}, term ${raft.term}`],
     ['Event', `${run.indexOf[i]} of the actor, ${i + 1} of the run`],
     ['Time', `${record.at.toFixed(3)} ms`],
     [record.kind === 'sent' ? 'To' : 'From', record.peer],
@@ -93,13 +99,40 @@ function clock({ run }: Model, i: number, record: TraceRecord): Element {
   return make('div', { class: 'clock' }, ...entries)
 }
 
+/** Updates the status line and the toolbar's toggles. `compared` names the shown run when there are two. */
+export function showStatus(
+  root: Root,
+  { run, rows, columns, axis, filter, folds }: Model,
+  drawn: Drawn,
+  compared: string | undefined,
+): void {
+  const number = (value: number) => value.toLocaleString('en')
+  const folded = [...folds.values()].reduce((sum, count) => sum + count, 0)
+  const parts = [
+    `${number(rows.filter((i) => !folds.has(i)).length)} of ${number(run.records.length)} events`,
+    `${columns.length} of ${run.actors.length} actors`,
+    folded > 0 && `${number(folded)} heartbeat events folded`,
+    axis === 'order' ? 'one row per event' : 'to scale',
+    drawn.arrows < drawn.arrowsInSight
+      ? `showing ${number(drawn.arrows)} of ${number(drawn.arrowsInSight)} arrows: zoom in to see all`
+      : `arrows in view: ${number(drawn.arrows)}`,
+    filter.request && `following request ${filter.request} (Esc to stop)`,
+    filter.object && `following ${filter.object} (Esc to stop)`,
+    compared && `run ${compared} of two`,
+  ]
+  element(root, 'status').textContent = parts.filter(Boolean).join('  ·  ')
+  for (const [id, isOn] of Object.entries({ everyone: !filter.actors, heartbeats: !filter.foldsHeartbeats, axis: axis === 'time' }))
+    element(root, id).setAttribute('aria-pressed', String(isOn))
+}
+
 /** Fills the filters for a run. */
 export function showFilters(model: Model, actions: PanelActions): void {
   showTypes(model, actions)
   showMethods(model, actions)
   showActors(model, actions)
+  element(actions.root, 'object').value = model.filter.object
   const objects = new Set(model.run.records.flatMap(({ objects }) => objects ?? []))
-  element('objects').replaceChildren(...[...objects].sort().map((object) => make('option', { value: object })))
+  element(actions.root, 'objects').replaceChildren(...[...objects].sort().map((object) => make('option', { value: object })))
 }
 
 function showTypes({ run, filter }: Model, actions: PanelActions): void {
@@ -112,15 +145,15 @@ function showTypes({ run, filter }: Model, actions: PanelActions): void {
       actions.filtered()
     })
     chip.setAttribute('aria-pressed', String(!filter.hiddenTypes.has(type)))
-    chip.style.setProperty('--dot', `var(--${type === 'life' ? 'good' : type})`)
+    chip.style.setProperty('--dot', `var(--trace-${type.replace(/\W/g, '')})`)
     return chip
   })
-  element('types').replaceChildren(...chips)
+  element(actions.root, 'types').replaceChildren(...chips)
 }
 
 function showMethods({ run, filter }: Model, actions: PanelActions): void {
   const methods = new Set(run.records.flatMap(({ method }) => method ?? []))
-  const select = element('method')
+  const select = element(actions.root, 'method')
   select.replaceChildren(
     make('option', { value: '' }, 'any'),
     ...[...methods].sort().map((method) => make('option', { value: method }, method)),
@@ -136,25 +169,29 @@ function showActors({ run, filter }: Model, actions: PanelActions): void {
   const boxes: Element[] = []
   const lines = run.actors.map(({ name, events }) => {
     const box = make('input', { type: 'checkbox' })
-    box.checked = !filter.hiddenActors.has(name)
+    box.checked = filter.actors?.has(name) ?? true
     box.addEventListener('change', () => {
-      if (box.checked) filter.hiddenActors.delete(name)
-      else filter.hiddenActors.add(name)
+      filter.actors ??= new Set(run.actors.map((actor) => actor.name))
+      if (box.checked) filter.actors.add(name)
+      else filter.actors.delete(name)
       actions.filtered()
     })
     boxes.push(box)
     return make('label', {}, box, name, make('span', {}, events.length.toLocaleString('en')))
   })
-  element('actors').replaceChildren(...lines)
+  element(actions.root, 'actors').replaceChildren(...lines)
   const all = (shown: boolean) => {
-    for (const { name } of run.actors)
-      if (shown) filter.hiddenActors.delete(name)
-      else filter.hiddenActors.add(name)
+    filter.actors = shown ? undefined : new Set()
     for (const box of boxes) box.checked = shown
     actions.filtered()
   }
-  bind(element('all-actors'), 'click', () => all(true))
-  bind(element('no-actors'), 'click', () => all(false))
+  bind(element(actions.root, 'all-actors'), 'click', () => all(true))
+  bind(element(actions.root, 'no-actors'), 'click', () => all(false))
+  const hiddenPeers = element(actions.root, 'hidden-peers')
+  bind(hiddenPeers, 'change', () => {
+    filter.showsHiddenPeers = hiddenPeers.checked
+    actions.filtered()
+  })
 }
 
 const bound = new WeakMap<Element, Map<string, () => void>>()

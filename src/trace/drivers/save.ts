@@ -1,0 +1,65 @@
+/** Renders a trace in any export format, and writes it to a file. */
+import { writeFile } from 'node:fs/promises'
+import { extname } from 'node:path'
+import { CodedError, messageOf } from '../../base/errors.js'
+import { formatColumns } from '../columns.js'
+import type { TraceFile } from '../event.js'
+import { formatTrace } from '../file.js'
+import { formatHtml } from '../html.js'
+import { formatMermaid } from '../mermaid.js'
+import { formatPerfetto } from '../perfetto.js'
+import { readRun } from '../run.js'
+import { formatShiviz } from '../shiviz.js'
+import { readViewerScript } from './viewer-script.js'
+
+export type TraceFormat = 'ndjson' | 'html' | 'perfetto' | 'shiviz' | 'mermaid' | 'columns'
+
+const formats: Readonly<Record<string, TraceFormat>> = {
+  '.ndjson': 'ndjson',
+  '.html': 'html',
+  '.json': 'perfetto',
+  '.shiviz': 'shiviz',
+  '.mmd': 'mermaid',
+  '.txt': 'columns',
+}
+
+/** The format that a file name's extension selects. Throws 'InvalidOption'. */
+export function traceFormatOf(file: string): TraceFormat {
+  const format = formats[extname(file)]
+  if (format) return format
+  throw new CodedError('InvalidOption', `Cannot write "${file}": the file name must end in one of ${Object.keys(formats).join(', ')}`)
+}
+
+export async function saveTrace(file: string, trace: TraceFile): Promise<void> {
+  await writeText(file, await renderTrace(trace, { format: traceFormatOf(file) }))
+}
+
+export async function writeText(path: string, text: string): Promise<void> {
+  try {
+    await writeFile(path, text)
+  } catch (error) {
+    throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`, { cause: error })
+  }
+}
+
+export async function renderTrace(
+  file: TraceFile,
+  { format, lines }: { readonly format: TraceFormat; readonly lines?: number },
+  other?: TraceFile,
+): Promise<string> {
+  const run = () => readRun(file.header, file.records)
+  switch (format) {
+    case 'ndjson':
+      return formatTrace(file)
+    case 'html':
+      return formatHtml(file, { script: await readViewerScript(), ...(other ? { other } : {}) })
+    case 'perfetto':
+      return formatPerfetto(run())
+    case 'shiviz':
+      return formatShiviz(run())
+    case 'mermaid':
+      return formatMermaid(run(), lines === undefined ? {} : { linesMax: lines })
+    case 'columns':
+      return formatColumns(run(), { width: process.stdout.columns ?? 200, colour: process.stdout.isTTY === true })
+  }
+}

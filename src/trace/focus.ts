@@ -1,0 +1,68 @@
+/** Chooses what a reader sees first: the first fault or violation, and the actors involved in it. */
+import { isMessage, type TraceFile, type TraceRecord } from './event.js'
+import { raftMessages } from './raft-roles.js'
+import { topicOf } from './topic.js'
+
+const lanesMax = 6
+/** How many messages on each side of an incident decide which actors are involved. */
+const nearbyMessages = 60
+
+export function isIncident({ kind }: TraceRecord): boolean {
+  return kind === 'fault' || kind === 'crashed' || kind === 'violation'
+}
+
+/** Raft heartbeats, messages named `heartbeat`, and Lease traffic other than the writes that may change a lock's holder. */
+export function isHeartbeat(record: TraceRecord): boolean {
+  const { method, type, objects = [], detail = '' } = record
+  if (type === 'failure') return false
+  if (method === 'heartbeat') return true
+  const batch = raftMessages(record)
+  if (batch.length > 0) return batch.every((message) => message.type.startsWith('heartbeat'))
+  const prefix = /^(POST|PUT|PATCH|DELETE) /.test(detail) ? 'leases/kube-node-lease/' : 'leases/'
+  return objects.length > 0 && objects.every((key) => key.startsWith(prefix))
+}
+
+/** What the reader has chosen to see. By default, everything. */
+export interface Visibility {
+  readonly actors?: readonly string[] | undefined
+  readonly hiddenTypes?: readonly string[]
+  readonly foldsHeartbeats?: boolean
+}
+
+export function isVisible(record: TraceRecord, { actors, hiddenTypes, foldsHeartbeats }: Visibility): boolean {
+  if (hiddenTypes?.includes(topicOf(record)) || (foldsHeartbeats && isHeartbeat(record))) return false
+  return !actors || isIncident(record) || (actors.includes(record.actor) && actors.includes(record.peer ?? record.actor))
+}
+
+function messagesNear(records: readonly TraceRecord[], index: number, matches: (record: TraceRecord) => boolean): TraceRecord[] {
+  // Streams do not count: every controller watches the API server.
+  const counts = (record: TraceRecord) => (record.type === 'call' || record.type === 'cast') && matches(record) && !isHeartbeat(record)
+  const before = records.slice(0, index).filter(counts).slice(-nearbyMessages)
+  return records[index]?.kind === 'violation' ? before : [...before, ...records.slice(index).filter(counts).slice(0, nearbyMessages)]
+}
+
+function busiestFirst(messages: readonly TraceRecord[]): string[] {
+  const counts = new Map<string, number>()
+  for (const { actor, peer = actor } of messages) for (const name of [actor, peer]) counts.set(name, (counts.get(name) ?? 0) + 1)
+  return [...counts].sort((a, b) => b[1] - a[1]).map(([name]) => name)
+}
+
+/** The actors to show for the incident at `index`. With -1, the busiest actors of the run. */
+export function involvedActors({ header, records }: TraceFile, index: number): readonly string[] {
+  if (header.actors) return header.actors
+  const all = busiestFirst(records.filter(isMessage))
+  const incident = records[index]
+  if (!incident) return all.slice(0, lanesMax)
+  const victim = incident.kind === 'violation' ? [] : [incident.actor]
+  if (all.length <= lanesMax) return [...new Set([...victim, ...all])]
+  const words = new Set(incident.detail?.match(/[\w-]+/g))
+  const isNamed = (key: string) => words.has(key.slice(key.lastIndexOf('/') + 1))
+  const near = (matches: (record: TraceRecord) => boolean) => busiestFirst(messagesNear(records, index, matches))
+  const involved = new Set([
+    ...victim,
+    ...all.filter((name) => name === incident.actor || words.has(name)),
+    ...(incident.kind === 'violation' ? near(({ objects = [] }) => objects.some(isNamed)) : []),
+    ...near(({ actor }) => actor === incident.actor),
+  ])
+  return [...(involved.size > 1 ? involved : new Set([...involved, ...near(() => true)]))].slice(0, lanesMax)
+}

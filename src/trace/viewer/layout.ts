@@ -1,0 +1,21 @@
+/** The diagram's horizontal layout: times, lanes and, if there is room, a column of event descriptions. All values are CSS pixels. */
+
+/** The width of the time column. */
+export const gutter = 76
+export const rowHeight = 20
+const descriptionWidthMin = 340
+
+export interface Layout {
+  readonly laneWidth: number
+  readonly headHeight: number
+  /** Where the description column starts. Without one, lane names are slanted and each label is beside its event. */
+  readonly descriptionX: number | undefined
+}
+
+export function layoutOf(laneCount: number, width: number): Layout {
+  const lanes = Math.max(1, laneCount)
+  const room = width - gutter
+  const laneWidth = Math.min(160, Math.max(104, (room * 0.46) / lanes), (room - descriptionWidthMin) / lanes)
+  if (laneWidth >= 72) return { laneWidth, headHeight: 48, descriptionX: gutter + lanes * laneWidth + 12 }
+  return { laneWidth: Math.max(34, Math.min(170, (room - 40) / lanes)), headHeight: 122, descriptionX: undefined }
+}

@@ -1,0 +1,68 @@
+import { setMaxListeners } from 'node:events'
+import t from 'tap'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { playRun } from '../../src/sim/run.js'
+import { scenarioOf } from '../../src/sim/scenarios/catalogue.js'
+import { lessonOf } from '../../src/study/catalogue.js'
+import { recordLesson } from '../../src/study/play.js'
+import { formatTrace, parseTrace } from '../../src/trace/file.js'
+import { involvedActors } from '../../src/trace/focus.js'
+import { raftRoles } from '../../src/trace/raft-roles.js'
+import { keepTrace } from '../../src/trace/recorder.js'
+import { readRun } from '../../src/trace/run.js'
+
+setMaxListeners(0)
+
+t.test('every inferred role is one that the replica really had in that term', async (t) => {
+  const store = scenarioOf('store')
+  for (const seed of ['1', '2']) {
+    const real = new Set()
+    const trace = keepTrace()
+    const play = (hand, options) => {
+      hand.raft.onView(({ id, role, term }) =>
+        real.add(`store-${id} ${{ preCandidate: 'pre-candidate', learner: 'follower' }[role] ?? role} ${term}`),
+      )
+      return store.play(hand, options)
+    }
+    await playRun({ seed }, { turn: nextTurn, trace, scenario: { ...store, play } })
+    // Term 1 begins before the scenario can observe it.
+    const inferred = [...raftRoles(trace.records)].flatMap(([name, changes]) =>
+      changes.filter(({ role, term }) => role !== 'unknown' && term > 1).map(({ role, term }) => `${name} ${role} ${term}`),
+    )
+    t.match(inferred.join(), /leader/)
+    t.same(
+      inferred.filter((state) => !real.has(state)),
+      [],
+    )
+  }
+})
+
+t.test("figure 8 has the paper's leaders, and its file keeps the title and question", async (t) => {
+  const lesson = lessonOf('figure-8')
+  const text = formatTrace((await recordLesson(lesson, {}, { turn: nextTurn })).file)
+  const { header, records } = parseTrace(text)
+  const led = [...raftRoles(records)].flatMap(([name, changes]) =>
+    changes.flatMap(({ role, term }) => (role === 'leader' ? `${term} ${name}` : [])),
+  )
+  t.same(led.sort(), ['2 s1', '3 s5', '4 s1', '5 s5'])
+  t.has(header, { troupeTrace: 1, title: lesson.title, question: lesson.question })
+  t.throws(() => parseTrace(text.replace('"actors":[', '"actors":[1,')), { code: 'TraceDamaged' })
+})
+
+t.test('a violation involves the actors that handled the object it names', async (t) => {
+  const call = (actor, object) => ({ kind: 'sent', type: 'call', actor, peer: 'apiserver', objects: [object] })
+  const records = [
+    call('scheduler', 'pods/default/web-1'),
+    ...Array.from({ length: 100 }, (_, i) => call(`other-${i % 10}`, 'pods/default/web-10')),
+    { kind: 'violation', actor: 'judge', detail: 'Pod default/web-1: bound twice' },
+  ]
+  t.same(involvedActors({ header: {}, records }, records.length - 1), ['scheduler', 'apiserver'])
+})
+
+t.test('a fault that was recorded ahead of a late batch is shown at its own time', async (t) => {
+  const records = Object.entries({ fault: 2, sent: 1, crashed: 3 }).map(([kind, at]) => ({ kind, at, actor: 'a', slot: 0, clock: [1] }))
+  t.same(
+    readRun({}, records).records.map(({ at }) => at),
+    [1, 2, 3],
+  )
+})
