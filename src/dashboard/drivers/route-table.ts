@@ -8,6 +8,7 @@ import { resourceRoutes } from '../routes/resources/resources.js'
 import type { Backend } from '../routes/route.js'
 import { podRoutes } from './pods.js'
 import type { RouteTable } from './server.js'
+import { studyRoutes } from './study.js'
 
 export function createRouteTable(backend: Backend): RouteTable {
   return {
@@ -18,5 +19,6 @@ export function createRouteTable(backend: Backend): RouteTable {
     chaos: chaosRoutes(backend),
     logs: logRoutes(backend),
     cluster: clusterRoutes(backend),
+    study: studyRoutes(),
   }
 }

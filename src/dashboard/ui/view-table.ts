@@ -5,6 +5,7 @@ import { ChaosView } from './views/chaos/chaos.js'
 import { LogsView } from './views/logs/logs.js'
 import { RaftView } from './views/raft/raft.js'
 import { ResourcesView } from './views/resources/resources.js'
+import { StudyView } from './views/study/study.js'
 
 export interface View {
   /** The VIEW of #/VIEW. */
@@ -19,4 +20,5 @@ export const views: readonly View[] = [
   { id: 'resources', title: 'Resources', component: ResourcesView },
   { id: 'chaos', title: 'Chaos', component: ChaosView },
   { id: 'logs', title: 'Logs', component: LogsView },
+  { id: 'study', title: 'Study', component: StudyView },
 ]
