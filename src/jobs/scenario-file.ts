@@ -1,10 +1,11 @@
 /** A user's scenario from a module of theirs: loaded once in each thread that plays it. */
-import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import { CodedError, messageOf } from '../base/errors.js'
+import { CodedError } from '../base/errors.js'
 import { ownScenario } from '../sim/own-scenario.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
+import { exportedSystem } from '../user-actors/definition.js'
+import { systemScenario } from '../user-actors/simulation.js'
+import { importUserModule } from './user-module.js'
 
 const loaded = new Map<string, Promise<Scenario>>()
 
@@ -14,24 +15,15 @@ const loaded = new Map<string, Promise<Scenario>>()
  */
 export function loadScenario(file: string): Promise<Scenario> {
   const path = resolve(file)
-  const found = loaded.get(path) ?? load(file, path)
+  const found = loaded.get(path) ?? load(file)
   loaded.set(path, found)
   return found
 }
 
-async function load(file: string, path: string): Promise<Scenario> {
-  if (!existsSync(path)) throw new CodedError('FileUnusable', `Cannot load the scenario "${file}": file not found`)
-  if (/\.[cm]?tsx?$/.test(path) && !(process.features as { readonly typescript?: string | false }).typescript)
-    throw new CodedError(
-      'FileUnusable',
-      `Cannot load the scenario "${file}": Node ${process.versions.node} does not run TypeScript; use 22.18 or newer, or compile it to .mjs`,
-    )
-  let exports: Readonly<Record<string, unknown>>
-  try {
-    exports = (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>
-  } catch (error) {
-    throw new CodedError('FileUnusable', `Cannot load the scenario "${file}": ${messageOf(error)}`)
-  }
+async function load(file: string): Promise<Scenario> {
+  const exports = await importUserModule(file)
+  const system = exportedSystem(exports)
+  if (system) return systemScenario(system)
   const exported = exports['scenario'] ?? exports['default'] ?? ('play' in exports ? { ...exports } : undefined)
   if (exported === undefined) {
     const names = Object.keys(exports).join(', ') || 'nothing'

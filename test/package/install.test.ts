@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
+import { codeBlocks } from '../support/doc-examples.js'
 
 const root = resolve(import.meta.dirname, '../../..')
 const scratch = mkdtempSync(join(tmpdir(), 'troupe-install-'))
@@ -111,6 +112,8 @@ t.test('the declarations compile as CommonJS and as ES modules, without skipLibC
     // @ts-expect-error
     simulate(1)`
   for (const name of ['use.cts', 'use.mts']) writeFileSync(join(fromGit, name), source)
+  const actors = codeBlocks('docs/reference/actors.md').find(({ file }) => file === 'typed.mts').text
+  for (const name of ['actors.cts', 'actors.mts']) writeFileSync(join(fromGit, name), actors)
   const flags = '--noEmit --strict --skipDefaultLibCheck --module node16 --target es2022 --lib es2022 --types node'.split(' ')
-  t.equal(await run(process.execPath, fromGit, tool('tsc'), ...flags, 'use.cts', 'use.mts'), '')
+  t.equal(await run(process.execPath, fromGit, tool('tsc'), ...flags, 'use.cts', 'use.mts', 'actors.cts', 'actors.mts'), '')
 })

@@ -42,6 +42,8 @@ const full = [
   'docs/study',
   'dashboard/views',
   'dashboard/command',
+  'dashboard/study',
+  'docs/actors',
   'study/',
   'addons/autoscaling',
   'addons/metrics',

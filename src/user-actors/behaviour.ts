@@ -1,0 +1,121 @@
+/** Wraps a user's actor as an instance of a kernel behaviour. */
+import { sleep } from '../base/clock.js'
+import { CodedError, codeOf, fromWire } from '../base/errors.js'
+import type { Instance, Received } from '../kernel/behaviour.js'
+import type { CallOptions, Context } from '../kernel/context.js'
+import type { Protocol } from '../kernel/protocol.js'
+import { atLeast, callable, check, checkOptions } from './definition.js'
+import type { ActorContext, Environment, StableStorage, WorkerDefinition } from './types.js'
+
+/** The port behind one actor's stable storage. */
+export interface StorageFile {
+  read(): string | undefined
+  write(json: string): void
+}
+
+/** Throws a plain error, so that a misspelled name is not mistaken for an actor that is down. */
+export function checkName(name: string, names: readonly string[]): void {
+  if (!names.includes(name)) throw new Error(`Unknown actor "${name}"; the actors are: ${names.join(', ')}`)
+}
+
+export function createEnvironment(context: Context, names: readonly string[]): Environment {
+  const { clock, random, log, signal } = context
+  const call = async (name: string, method: string, message: unknown, options: CallOptions = {}): Promise<unknown> => {
+    checkOptions('call()', options, { timeoutMs: atLeast(1) })
+    try {
+      return await context.actor(name).call(method, message, options)
+    } catch (error) {
+      // A dead actor must not get to run its catch blocks.
+      if (signal.aborted) return new Promise(() => {})
+      // This failure is immediate, so a retry loop would keep time from passing.
+      if (codeOf(error) === 'ActorNotRunning') await sleep(clock, 1)
+      throw error
+    }
+  }
+  return {
+    random,
+    log,
+    now: () => clock.now(),
+    sleep(ms) {
+      check('sleep(): ms', ms, atLeast(0))
+      return sleep(clock, ms)
+    },
+    actor(name) {
+      checkName(name, names)
+      return { call: call.bind(undefined, name), cast: context.actor(name).cast } as never
+    },
+  }
+}
+
+const readAll = (file: StorageFile): Record<string, unknown> => Object.assign(Object.create(null), JSON.parse(file.read() ?? '{}'))
+
+function createStorage(file: StorageFile, signal: AbortSignal): StableStorage {
+  return {
+    get: (key) => readAll(file)[key] as never,
+    set(key, value) {
+      if (!signal.aborted) file.write(JSON.stringify({ ...readAll(file), [key]: value }))
+    },
+  }
+}
+
+function createActorContext(context: Context, names: readonly string[], file: StorageFile): ActorContext {
+  const timer = (kind: 'after' | 'every', minMs: number) => (ms: number, run: () => unknown) => {
+    check(`${kind}(): ms`, ms, atLeast(minMs))
+    return context.clock[kind](ms, () => context.spawn('timer', async () => void (await run())))
+  }
+  return {
+    ...createEnvironment(context, names),
+    name: context.self.name,
+    incarnation: context.self.incarnation,
+    storage: createStorage(file, context.signal),
+    after: timer('after', 0),
+    every: timer('every', 1),
+    monitor(name, listener) {
+      checkName(name, names)
+      return context.monitor(name, ({ type }) => context.spawn('monitor', async () => void (await listener(type))))
+    },
+    stop: () => context.finish?.(),
+  }
+}
+
+/** The user's module may have its CodedError from another copy of the package. */
+function rethrow(error: unknown): never {
+  throw (error as Error | undefined)?.name === 'CodedError' && !(error instanceof CodedError) ? fromWire(error as CodedError) : error
+}
+
+export async function startWorker(
+  context: Context,
+  workers: ReadonlyMap<string, WorkerDefinition>,
+  file: StorageFile,
+): Promise<Instance<Protocol>> {
+  const { name } = context.self
+  const definition = workers.get(name)
+  if (!definition) throw new Error(`The module did not define "${name}" when this thread loaded it`)
+  const handlers = await definition.actor(
+    createActorContext(context, [...workers.keys()], file),
+    structuredClone(definition.config) as never,
+  )
+  check(`The return value of actor "${name}"`, handlers, [
+    'an object of message handlers',
+    (value) => typeof value === 'object' && value !== null,
+  ])
+  const [calls, casts] = [Object.create(null), Object.create(null)]
+  for (const [method, handler] of Object.entries(handlers)) {
+    check(`Handler "${method}" of actor "${name}"`, handler, callable)
+    // Not async: a handler that throws at once must crash the actor before it takes its next message.
+    const handle = (message: never, { from }: Received): unknown => {
+      try {
+        const result = handler.call(handlers, message, from.name)
+        return result instanceof Promise ? result.catch(rethrow) : result
+      } catch (error) {
+        return rethrow(error)
+      }
+    }
+    calls[method] = handle
+    casts[method] = (message: never, received: Received) => {
+      const result = handle(message, received)
+      context.spawn(method, async () => void (await result))
+    }
+  }
+  return { calls, casts, inspect: () => ({ storage: readAll(file) }) }
+}

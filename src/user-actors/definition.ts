@@ -1,0 +1,141 @@
+/** Builds and validates the definition of a system. Definitions are plain objects, so any copy of the package can run them. */
+import { CodedError, messageOf } from '../base/errors.js'
+import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
+import type { TracePresentation } from '../trace/event.js'
+import type {
+  Actor,
+  SupervisorDefinition,
+  SupervisorOptions,
+  SystemDefinition,
+  SystemOptions,
+  WorkerDefinition,
+  WorkerOptions,
+} from './types.js'
+
+export type Rule = readonly [expected: string, holds: (value: unknown) => boolean]
+
+export const text: Rule = ['a string', (value) => typeof value === 'string']
+export const callable: Rule = ['a function', (value) => typeof value === 'function']
+export const atLeast = (min: number): Rule => [`a number of at least ${min}`, (value) => Number.isFinite(value) && Number(value) >= min]
+const oneOf = (...values: readonly unknown[]): Rule => [`one of ${values.join(', ')}`, (value) => values.includes(value)]
+const typeOf = (value: unknown): unknown => (value as { type?: unknown } | undefined)?.type
+const object: Rule = ['an object', (value) => typeof value === 'object' && value !== null && !Array.isArray(value)]
+
+/** Throws 'InvalidOption'. */
+export function check(what: string, value: unknown, [expected, holds]: Rule): void {
+  if (holds(value)) return
+  const got = typeof value === 'function' ? 'a function' : typeof value === 'number' ? value : JSON.stringify(value)
+  throw new CodedError('InvalidOption', `${what} must be ${expected}, got ${got}`)
+}
+
+/** Checks the options that are set, and rejects unknown ones. */
+export function checkOptions(caller: string, options: object, rules: Readonly<Record<string, Rule | undefined>>): void {
+  check(`${caller}: the options`, options, object)
+  for (const [name, value] of Object.entries(options)) {
+    if (!Object.hasOwn(rules, name))
+      throw new CodedError('InvalidOption', `${caller}: unknown option "${name}"; valid options: ${Object.keys(rules).join(', ')}`)
+    if (value !== undefined && rules[name]) check(`${caller}: ${name}`, value, rules[name])
+  }
+}
+
+/** An actor as the child of a supervisor. */
+export function worker<Config = undefined>(actor: Actor<Config>, options: WorkerOptions<Config> = {}): WorkerDefinition {
+  check('worker(): the actor', actor, callable)
+  checkOptions('worker()', options, { config: undefined, restart: oneOf('permanent', 'transient', 'temporary') })
+  try {
+    return { ...structuredClone(options), type: 'worker', actor }
+  } catch (error) {
+    throw new CodedError('InvalidOption', `worker(): config must be plain data: ${messageOf(error)}`)
+  }
+}
+
+/** Starts its children in order, and restarts them when they exit. The keys are their names, which are unique in the system. */
+export function supervisor(children: SupervisorDefinition['children'], options: SupervisorOptions = {}): SupervisorDefinition {
+  check('supervisor(): the children', children, object)
+  for (const [name, child] of Object.entries(children)) {
+    check('supervisor(): a name', name, [
+      'a letter followed by up to 62 letters, digits, "-" or "_"',
+      () => /^[a-z][\w-]{0,62}$/i.test(name),
+    ])
+    check(`supervisor(): "${name}"`, child, [
+      'made by worker() or supervisor()',
+      () => typeOf(child) === 'worker' || typeOf(child) === 'supervisor',
+    ])
+  }
+  const strategy = oneOf('one-for-one', 'rest-for-one', 'one-for-all')
+  checkOptions('supervisor()', options, { strategy, maxRestarts: atLeast(0), periodMs: atLeast(1), restartDelayMs: atLeast(0) })
+  return { ...options, type: 'supervisor', children }
+}
+
+/** The name of the actor that sends the scenario's messages. */
+export const scenarioName = 'scenario'
+const reservedNames = [scenarioName, 'cluster', 'root', 'troupe']
+
+/** A supervision tree and the scenario to run against it. Make it a module's default export. */
+export function defineSystem(options: SystemOptions): SystemDefinition {
+  checkOptions('defineSystem()', options, { title: text, question: text, root: undefined, scenario: undefined })
+  check('defineSystem(): root', options.root, ['made by supervisor()', (root) => typeOf(root) === 'supervisor'])
+  check('defineSystem(): scenario', options.scenario, callable)
+  const taken = new Set(reservedNames)
+  for (const [name] of descendantsOf(options.root)) {
+    if (taken.has(name))
+      throw new CodedError(
+        'InvalidOption',
+        `defineSystem(): the name "${name}" is ${reservedNames.includes(name) ? 'reserved' : 'used twice'}`,
+      )
+    taken.add(name)
+  }
+  return { ...options, type: 'actor-system' }
+}
+
+export const isSystem = (value: unknown): value is SystemDefinition => typeOf(value) === 'actor-system'
+
+/** A module's default export, if it is a system. TypeScript compiles `export default` for CommonJS to a property. */
+export function exportedSystem({ default: exported }: Readonly<Record<string, unknown>>): SystemDefinition | undefined {
+  return [exported, (exported as { default?: unknown } | undefined)?.default].find(isSystem)
+}
+
+function descendantsOf({ children }: SupervisorDefinition): [string, WorkerDefinition | SupervisorDefinition][] {
+  return Object.entries(children).flatMap((entry) => [entry, ...(entry[1].type === 'supervisor' ? descendantsOf(entry[1]) : [])])
+}
+
+export function workersOf({ root }: SystemDefinition): ReadonlyMap<string, WorkerDefinition> {
+  return new Map(descendantsOf(root).flatMap(([name, child]) => (child.type === 'worker' ? [[name, child]] : [])))
+}
+
+export function presentationOf({ title, question }: SystemDefinition): TracePresentation {
+  return { ...(title === undefined ? {} : { title }), ...(question === undefined ? {} : { question }) }
+}
+
+/** Faults select peers by name or role, so the role is no valid name. */
+export const role = 'user actor'
+
+/** How the host starts each worker. */
+export interface Launch {
+  readonly entry: string
+  readonly config: unknown
+}
+
+export function supervisorSpec(name: string, definition: SupervisorDefinition, launch: Launch): SupervisorSpec {
+  const { strategy = 'one-for-one', maxRestarts = 10, periodMs = 5_000, restartDelayMs = 0 } = definition
+  return {
+    type: 'supervisor',
+    name,
+    strategy,
+    intensity: maxRestarts,
+    periodMs,
+    backoff: { minMs: restartDelayMs, maxMs: restartDelayMs, jitter: 0, resetAfterMs: periodMs },
+    order: 'sequential',
+    children: Object.entries(definition.children).map(([childName, child]) =>
+      child.type === 'supervisor'
+        ? supervisorSpec(childName, child, launch)
+        : {
+            type: 'worker',
+            start: { role, name: childName, ...launch },
+            restart: child.restart ?? 'permanent',
+            shutdownMs: 5_000,
+            startMs: 30_000,
+          },
+    ),
+  }
+}

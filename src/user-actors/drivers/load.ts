@@ -1,0 +1,17 @@
+import { CodedError } from '../../base/errors.js'
+import { importUserModule } from '../../jobs/user-module.js'
+import { exportedSystem } from '../definition.js'
+import type { SystemDefinition } from '../types.js'
+
+/** What a thread is started with. */
+export interface ThreadConfig {
+  readonly file: string
+  readonly storageDirectory: string
+}
+
+/** Throws 'FileUnusable' or 'InvalidScenario'. */
+export async function loadSystem(file: string): Promise<SystemDefinition> {
+  const system = exportedSystem(await importUserModule(file))
+  if (!system) throw new CodedError('InvalidScenario', `Cannot run ${file}: its default export must be made by defineSystem()`)
+  return system
+}

@@ -1,0 +1,34 @@
+/** A user's system as a scenario of the simulator, with no cluster in it. */
+import { type OwnActor, ownActorEntry } from '../sim/own-actor.js'
+import type { Scenario } from '../sim/scenarios/scenario.js'
+import { type StorageFile, startWorker } from './behaviour.js'
+import { presentationOf, role, workersOf } from './definition.js'
+import { runScenario } from './scenario.js'
+import type { SystemDefinition } from './types.js'
+
+export function systemScenario(definition: SystemDefinition, onValue?: (value: unknown) => void): Scenario {
+  const workers = workersOf(definition)
+  const ownActor = (name: string): OwnActor => {
+    let stored: string | undefined
+    const file: StorageFile = { read: () => stored, write: (json) => void (stored = json) }
+    return { name, startedByScenario: true, behaviour: { role, init: (context) => startWorker(context, workers, file) } }
+  }
+  return {
+    name: definition.title ?? 'actors',
+    description: [...workers.keys()].join(', '),
+    presentation: presentationOf(definition),
+    cast: 'none',
+    takesNoPlan: true,
+    exhaustible: true,
+    own: () => [...workers.keys()].map(ownActor),
+    async play({ supervisor, stage, join, recordFault }, { seed, explore }) {
+      const scenario: SystemDefinition['scenario'] = (system) => {
+        explore?.()
+        return definition.scenario(system)
+      }
+      const launch = { entry: ownActorEntry, config: undefined }
+      const value = await runScenario({ ...definition, scenario }, { seed, launch, supervisor, faults: stage.faults, join, recordFault })
+      onValue?.(value)
+    },
+  }
+}

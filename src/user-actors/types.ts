@@ -1,0 +1,121 @@
+/** The public types of `troupe/actors`. */
+import type { Timer } from '../base/clock.js'
+import type { Logger } from '../base/log.js'
+import type { Random } from '../base/random.js'
+
+/** Message handlers by name. Each takes the message and the sender's name. Other messages are handled while one awaits. */
+export type Handlers = Record<string, (message: never, from: string) => unknown>
+
+/** Runs at every start and restart of an actor. Its local variables are the state that a crash loses. */
+export type Actor<Config = undefined, H extends Handlers = Handlers> = (context: ActorContext, config: Config) => H | Promise<H>
+
+type UntypedActor = Actor<never, Record<string, (message?: unknown) => unknown>>
+type HandlersOf<A extends Actor<never>> = Awaited<ReturnType<A>>
+type MessageOf<F extends Handlers[string]> = undefined extends Parameters<F>[0] ? [message?: Parameters<F>[0]] : [message: Parameters<F>[0]]
+
+/** Refers to an actor by name, across restarts. Messages and replies are JSON values or Uint8Arrays, and are copied. */
+export interface ActorRef<H extends Handlers> {
+  /** Waits for the handler's result. After 'ActorDown' or 'DeadlineExceeded', the handler may or may not have run. */
+  call<M extends keyof H & string>(
+    method: M,
+    ...rest: [...MessageOf<H[M]>, options?: { readonly timeoutMs?: number }]
+  ): Promise<Awaited<ReturnType<H[M]>>>
+  /** Sends without waiting. The message is lost if the receiver is down. */
+  cast<M extends keyof H & string>(method: M, ...rest: MessageOf<H[M]>): void
+}
+
+/** What actors and scenarios use in place of Date, setTimeout and Math.random, so that a seed can replay them. */
+export interface Environment {
+  /** `actor<typeof counter>('a')` checks messages and replies against that actor's handlers. */
+  actor<A extends Actor<never> = UntypedActor>(name: string): ActorRef<HandlersOf<A>>
+  /** Milliseconds since 1970. */
+  now(): number
+  sleep(ms: number): Promise<void>
+  readonly random: Random
+  readonly log: Logger
+}
+
+/** JSON values that survive the actor's crashes, until the run ends. A write is atomic. */
+export interface StableStorage {
+  get<T = unknown>(key: string): T | undefined
+  /** `undefined` deletes the key. */
+  set(key: string, value: unknown): void
+}
+
+export interface ActorContext extends Environment {
+  readonly name: string
+  /** 1 at the first start, and one more at each restart. */
+  readonly incarnation: number
+  readonly storage: StableStorage
+  after(ms: number, run: () => unknown): Timer
+  every(ms: number, run: () => unknown): Timer
+  /** Reports each start and exit of another actor. Partitions do not affect it. */
+  monitor(name: string, listener: (state: 'up' | 'down') => unknown): { cancel(): void }
+  /** Exits normally. */
+  stop(): void
+}
+
+export interface WorkerOptions<Config> {
+  /** The actor's second argument. Each incarnation gets a copy. */
+  readonly config?: Config
+  /** Restart always ('permanent', the default), only after a failure ('transient') or never ('temporary'). */
+  readonly restart?: 'permanent' | 'transient' | 'temporary'
+}
+
+export interface SupervisorOptions {
+  /** Restart the failed child ('one-for-one', the default), it and the later ones ('rest-for-one'), or all ('one-for-all'). */
+  readonly strategy?: 'one-for-one' | 'rest-for-one' | 'one-for-all'
+  /** The supervisor gives up after more than `maxRestarts` (default 10) within `periodMs` (default 5000). */
+  readonly maxRestarts?: number
+  readonly periodMs?: number
+  /** Default 0. */
+  readonly restartDelayMs?: number
+}
+
+export interface WorkerDefinition extends WorkerOptions<unknown> {
+  readonly type: 'worker'
+  readonly actor: Actor<never>
+}
+
+export interface SupervisorDefinition extends SupervisorOptions {
+  readonly type: 'supervisor'
+  readonly children: Readonly<Record<string, WorkerDefinition | SupervisorDefinition>>
+}
+
+/** One actor's name, or several. */
+export type Names = string | readonly string[]
+
+/** Ends a fault. */
+export type Heal = () => Promise<void>
+
+/** The scenario's handle on the running system. */
+export interface System extends Environment {
+  /** Polls `check` until it is truthy, retrying if it throws. Rejects after `timeoutMs` (default 10,000), quoting `what`. */
+  until(what: string, check: () => unknown, options?: { readonly timeoutMs?: number }): Promise<void>
+  /** Crashes an actor, and resolves when it is down. Its supervisor decides what follows. */
+  kill(name: string): Promise<void>
+  /** Starts an actor again, stopping it first if it runs. */
+  restart(name: string): Promise<void>
+  /** Suspends message handling and timers. */
+  pause(actors: Names): Promise<Heal>
+  /** Cuts the network between two groups. Casts are lost; calls and replies wait until it heals. */
+  partition(one: Names, other: Names): Promise<Heal>
+  delay(from: Names, to: Names, ms: number): Promise<Heal>
+  /** Loses casts. The default probability is 1. */
+  drop(from: Names, to: Names, probability?: number): Promise<Heal>
+  /** Delivers casts twice. The default probability is 1. */
+  duplicate(from: Names, to: Names, probability?: number): Promise<Heal>
+}
+
+export interface SystemOptions {
+  /** The trace viewer shows the title and the question. */
+  readonly title?: string
+  readonly question?: string
+  readonly root: SupervisorDefinition
+  /** Runs when every actor has started. The run ends when it returns, and fails if it throws. */
+  readonly scenario: (system: System) => unknown
+}
+
+export interface SystemDefinition extends SystemOptions {
+  readonly type: 'actor-system'
+}

@@ -1,0 +1,71 @@
+/** Runs the two-phase commit guide as typed. */
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { docExamples } from '../support/doc-examples.js'
+
+const timeout = 240_000
+t.setTimeout(timeout)
+const { dir, sh, block } = docExamples(t, 'docs/guides/actors.md')
+const outside = mkdtempSync(join(tmpdir(), 'troupe-no-project-'))
+t.teardown(() => rmSync(outside, { recursive: true }))
+for (const file of ['commit.mjs', 'crash.mjs']) copyFileSync(join(dir, file), join(outside, file))
+const shOutside = (script, code) => sh(`cd '${outside}'\n${script}`, code)
+
+t.test('the search finds the blocking case, outside any project', { timeout }, async (t) => {
+  const { stdout } = await shOutside(block('Search for a failure', 'sh'), 1)
+  const blocked = stdout.match(/Blocked: prepared,prepared,prepared/g).length
+  t.ok(blocked < 15, `${blocked} of 30 seeds block`)
+  t.notMatch(stdout, 'disagree')
+  const read = await shOutside(block('Read the trace', 'sh'))
+  t.match(read.stderr, 'Blocked: prepared,prepared,prepared')
+  t.match(read.stdout, /"state": ?"prepared"/)
+  t.match(readFileSync(join(outside, 'blocked.html'), 'utf8'), '<title>Two-phase commit')
+})
+
+t.test('it blocks and recovers on threads too', { timeout }, async (t) => {
+  t.has(await sh('node run.mjs'), { stdout: block('Reproduce it on threads', 'text'), stderr: '' })
+})
+
+t.test('the exercises end as described', { timeout }, async (t) => {
+  const source = readFileSync(join(dir, 'commit.mjs'), 'utf8')
+  const search = (from, to, code) => {
+    writeFileSync(join(outside, 'commit.mjs'), source.replace(from, to))
+    return shOutside(block('Search for a failure', 'sh'), code)
+  }
+  await search("'temporary'", "'permanent'", 0)
+  const { stdout } = await search(/for \(const other of others\).*/, "storage.set('state', 'aborted')", 1)
+  t.match(stdout, 'Participants disagree')
+  t.notMatch(stdout, 'Blocked')
+})
+
+t.test('a system can be CommonJS', { timeout }, async (t) => {
+  writeFileSync(
+    join(dir, 'system.cjs'),
+    `const { CodedError, defineSystem, supervisor, worker } = require('troupe/actors')
+    const refuser = () => ({ ask() { throw new CodedError('Refused', 'no') } })
+    module.exports = defineSystem({
+      root: supervisor({ a: worker(refuser) }),
+      scenario: (system) => system.actor('a').call('ask').catch((error) => error.code),
+    })`,
+  )
+  writeFileSync(
+    join(dir, 'run.cjs'),
+    `const { simulate, runOnThreads } = require('troupe/actors')
+    for (const run of [simulate, runOnThreads]) run('system.cjs', { trace: run.name + '.html' }).then(({ value }) => console.log(value))`,
+  )
+  t.equal((await sh('node --no-experimental-require-module run.cjs')).stdout, 'Refused\nRefused\n')
+})
+
+t.test('a scenario file outside any project can import troupe/sim', { timeout }, async (t) => {
+  writeFileSync(
+    join(outside, 'scenario.mjs'),
+    `import { configMaps } from 'troupe/sim'
+    const play = ({ client, until }) => until('it is listed', () => client.list(configMaps, { namespace: 'outside' }))
+    export default { replicas: 1, faultsMs: 100, play }`,
+  )
+  const { stdout } = await shOutside(`troupe trace export --scenario-file scenario.mjs --plan '{"name":"none","duration":"1s","steps":[]}'`)
+  t.ok(stdout.includes('GET /api/v1/namespaces/outside/configmaps'))
+  t.match((await shOutside('troupe trace export --scenario-file scenario.mjs --scenario race || true')).stderr, 'either --scenario or')
+})
