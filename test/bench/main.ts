@@ -16,6 +16,7 @@ const benchmarks = [
   'scheduling',
   'scale',
   'quota',
+  'logs',
   'join',
   'recovery',
   'recovery-targets',

@@ -117,8 +117,9 @@ export class ContainerTail {
   #open(options: Readonly<Record<string, string>>): ReturnType<Transport['open']> {
     const { namespace, name } = this.#pod.metadata
     const cursor = this.#parts.store.cursors.get(this.#stream)
-    const since = cursor && { sinceTime: formatTime(Date.parse(cursor[0])) }
-    const query = new URLSearchParams({ container: this.#status.name, timestamps: 'true', ...since, ...options })
+    // With a sinceTime, Troupe's kubelet includes rotated files.
+    const sinceTime = formatTime(cursor ? Date.parse(cursor[0]) : 0)
+    const query = new URLSearchParams({ container: this.#status.name, timestamps: 'true', sinceTime, ...options })
     return this.#parts.transport.open(
       { method: 'GET', path: `${pathOf(pods, namespace, name, 'log')}?${query}` },
       { signal: this.#attempt.signal },

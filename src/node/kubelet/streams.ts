@@ -127,6 +127,7 @@ async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<
   const chunks = parts.runtime.readLog(logPath(parts, worker.state, record.name, attempt), {
     follow: params.follow ?? false,
     ...(params.tailLines === undefined ? {} : { tailLines: params.tailLines }),
+    since,
     finished: over,
     signal: ended.signal,
   })

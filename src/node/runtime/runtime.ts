@@ -412,7 +412,14 @@ export interface Runtime {
    */
   readLog(
     path: string,
-    options: { readonly follow: boolean; readonly tailLines?: number; readonly finished: () => boolean; readonly signal: AbortSignal },
+    options: {
+      readonly follow: boolean
+      readonly tailLines?: number
+      /** Without `tailLines`, starts with the rotated files that may have lines from this time on. */
+      readonly since?: number | undefined
+      readonly finished: () => boolean
+      readonly signal: AbortSignal
+    },
   ): AsyncIterable<Uint8Array>
   /** Removes a directory of logs, or one log. */
   removeLogs(directory: string): Promise<void>

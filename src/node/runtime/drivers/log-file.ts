@@ -8,7 +8,7 @@ import { dirname } from 'node:path'
 
 const lineBytesMax = 16 * 1024
 export const fileBytesMax = 10 * 1024 * 1024
-const filesMax = 5
+export const filesMax = 5
 
 export interface LogFile {
   write(stream: 'stdout' | 'stderr', chunk: Buffer): void

@@ -1,61 +1,74 @@
-/** Reading CRI log files as they are: from the end for a tail, on and on for a follower, across rotations. */
+/** Reads CRI log files, across rotations. */
+import type { Stats } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import type { Runtime } from '../runtime.js'
+import { filesMax } from './log-file.js'
 
 const chunkBytes = 64 * 1024
 /** A quiet log is polled less and less often, because the logs add-on follows every container. */
 const pollMsMin = 50
 const pollMsMax = 500
+/** A file's modification time can be this much earlier than the timestamp of its last line. */
+const mtimeSlackMs = 2_000
 
-/** See Runtime.readLog. A file that is not there yet is waited for by a follower and is empty to others. */
-export const readLogFile: Runtime['readLog'] = async function* (path, { follow, tailLines, finished, signal }) {
-  let file: FileHandle | undefined
-  let inode: number | undefined
-  let position = 0
-  const openNow = async () => {
-    try {
-      file = await open(path, 'r')
-      inode = (await file.stat()).ino
-      position = 0
-    } catch {}
-  }
-  await openNow()
+interface OpenLog {
+  readonly handle: FileHandle
+  readonly stats: Stats
+  position: number
+}
+
+/** See Runtime.readLog. A follower waits for a file that does not exist yet; for other readers it is empty. */
+export const readLogFile: Runtime['readLog'] = async function* (path, { follow, tailLines, since, finished, signal }) {
+  const from = since === undefined || tailLines !== undefined ? Number.POSITIVE_INFINITY : since - mtimeSlackMs
+  const files = await openNewest(path, ({ mtimeMs }, isRotated) => !isRotated || mtimeMs >= from)
   try {
-    const size = file ? (await file.stat()).size : 0
-    if (file && tailLines !== undefined) position = await startOfTail(file, size, tailLines)
-    // Without `follow`, lines written during the read are left out: a tail of one line is one line.
-    const end = follow ? Number.POSITIVE_INFINITY : size
+    const [first] = files
+    if (first && tailLines !== undefined) first.position = await startOfTail(first.handle, first.stats.size, tailLines)
     const buffer = Buffer.alloc(chunkBytes)
     let pollMs = pollMsMin
     while (!signal.aborted) {
-      const over = finished()
-      // Before the read, so that a rotated file is read to its end.
-      const now = await stat(path).then(
-        (found) => found.ino,
-        () => undefined,
-      )
-      let read = 0
-      while (file && (read = (await file.read(buffer, 0, Math.min(chunkBytes, end - position), position)).bytesRead) > 0) {
-        position += read
+      const isOver = !follow || finished()
+      // Before the read, so that a file that has been rotated is read to its end. Open files keep their disk space.
+      if (follow && files.length < filesMax) files.push(...(await openNewer(path, files.at(-1))))
+      const [file] = files
+      // Without `follow`, lines written during the read are left out: a tail of one line is one line.
+      const left = file && !follow ? file.stats.size - file.position : chunkBytes
+      const read = (await file?.handle.read(buffer, 0, Math.min(chunkBytes, left), file.position))?.bytesRead
+      if (file && read) {
+        file.position += read
         pollMs = pollMsMin
         yield new Uint8Array(buffer.subarray(0, read))
-        if (signal.aborted) return
+      } else if (files.length > 1) await files.shift()?.handle.close()
+      else if (isOver) return
+      else {
+        await new Promise((resolve) => setTimeout(resolve, pollMs))
+        pollMs = Math.min(pollMsMax, pollMs * 1.05)
       }
-      if (!follow) return
-      if (now !== undefined && now !== inode) {
-        // The writer may have added lines to the old file since it was read.
-        if (file && (await file.stat()).size > position) continue
-        await file?.close()
-        await openNow()
-        continue
-      }
-      if (over) return
-      await new Promise((resolve) => setTimeout(resolve, pollMs))
-      pollMs = Math.min(pollMsMax, pollMs * 1.05)
     }
   } finally {
-    await file?.close()
+    for (const { handle } of files) await handle.close()
   }
+}
+
+async function openNewer(path: string, known: OpenLog | undefined): Promise<OpenLog[]> {
+  const isNew = ({ ino }: Stats): boolean => ino !== known?.stats.ino
+  return (await stat(path).then(isNew, () => false)) ? openNewest(path, isNew) : []
+}
+
+/** Opens the log and its rotated files, back to the first that is not wanted. Returns them oldest first. */
+async function openNewest(path: string, isWanted: (stats: Stats, isRotated: boolean) => boolean): Promise<OpenLog[]> {
+  const files: OpenLog[] = []
+  for (let i = 0; i < filesMax; i++) {
+    const handle = await open(i === 0 ? path : `${path}.${i}`, 'r').catch(() => undefined)
+    if (!handle) continue
+    const stats = await handle.stat()
+    const wanted = isWanted(stats, i > 0)
+    // A rotation during this loop shows a file twice.
+    if (wanted && !files.some((file) => file.stats.ino === stats.ino)) files.unshift({ handle, stats, position: 0 })
+    else await handle.close()
+    if (!wanted) break
+  }
+  return files
 }
 
 /** The position of the first of the last `lines` lines. */
