@@ -40,6 +40,7 @@ export type { ClusterWebhooks, WebhookServing } from './cluster/testing/webhooks
 export type { ClusterTokens, CreatedToken, TokenInfo, TokenOptions } from './cluster/token-types.js'
 export type { TraceOptions, TraceRecording } from './cluster/trace-feed.js'
 export type { Cluster, ClusterEvent, Progress } from './cluster/types.js'
+export type { Federation, FederationMember, FederationOptions, JoinMemberOptions, UnjoinMemberOptions } from './federation/protocol.js'
 export type {
   Image,
   ImageConfig,

@@ -137,6 +137,8 @@ export function userOfActor(role: string, name: string): { name: string; groups:
     case 'proxy':
     case 'routes':
       return { name: 'system:kube-proxy', groups: ['system:authenticated'] }
+    case 'federation':
+      return serviceAccount('federation-controller')
     case 'elector':
       return serviceAccount('leader-election-controller')
     case 'dns':

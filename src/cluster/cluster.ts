@@ -7,6 +7,7 @@ import { readArgumentFile } from './drivers/argument-files.js'
 import { checkOptions } from './drivers/check-options.js'
 import { readManifests } from './drivers/manifests.js'
 import { chooseRuntime } from './drivers/runtime.js'
+import { clusterFederation, withHubOptions } from './federation.js'
 import { Lifecycle, type Started } from './lifecycle.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './options.js'
 import type { TestApi } from './testing/types.js'
@@ -20,8 +21,9 @@ export const internals = new WeakMap<Cluster, Started>()
  * Starts a cluster and resolves when it is ready to use. On failure it cleans up and rejects with a CodedError (ClusterErrorCode).
  * `onProgress` is called for each step of the start.
  */
-export async function createCluster(options: ClusterOptions = {}, onProgress: (progress: Progress) => void = () => {}): Promise<Cluster> {
-  checkOptions(options)
+export async function createCluster(given: ClusterOptions = {}, onProgress: (progress: Progress) => void = () => {}): Promise<Cluster> {
+  checkOptions(given)
+  const options = withHubOptions(given)
   requireRealTimers()
   const runtime = await chooseRuntime(options)
   const settings = await withArguments(resolveOptions({ ...options, runtime: runtime.name }), options)
@@ -76,6 +78,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
       await supervisor.restart(name)
     },
     store: started.store,
+    federation: clusterFederation(started.kubeconfig),
     events: lifecycle.events,
     journal: (query) => started.journal.read(query),
     trace(options) {

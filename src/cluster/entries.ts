@@ -12,6 +12,7 @@ const entries: Readonly<Record<string, URL>> = {
   controller: new URL('../../actors/controller.cjs', import.meta.url),
   activator: new URL('../../actors/activator.cjs', import.meta.url),
   elector: new URL('../../actors/elector.cjs', import.meta.url),
+  federation: new URL('../../actors/federation.cjs', import.meta.url),
   kubelet: new URL('../../actors/kubelet.cjs', import.meta.url),
   external: new URL('../../actors/external.cjs', import.meta.url),
   dns: new URL('../../actors/dns.cjs', import.meta.url),

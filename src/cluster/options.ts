@@ -4,6 +4,7 @@ import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import type { ElectionSettings } from '../client/leadership.js'
+import type { FederationOptions } from '../federation/protocol.js'
 import type { ComponentArguments } from './arguments/catalogue.js'
 import type { KubeletSettings } from './arguments/kubelet-settings.js'
 import type { SchedulerSettings } from './arguments/scheduler-configuration.js'
@@ -87,6 +88,8 @@ export interface ClusterOptions extends ComponentArguments, StartOptions {
   readonly addons?: string | readonly string[]
   /** Options of the enabled add-ons, such as `{ logs: { maxSize: '1Gi' } }`. */
   readonly addonOptions?: Readonly<Record<string, Readonly<Record<string, string | number | boolean | undefined>>>>
+  /** Makes the cluster a federation hub, which runs no pods and propagates objects to members; see docs/guides/federation.md. */
+  readonly federation?: boolean | FederationOptions
   /** Writes periodic store snapshots to a directory; see docs/guides/backup.md. Off by default. */
   readonly backup?: BackupOptions
   /** Receives the log records of all actors. Without it the cluster prints nothing. */

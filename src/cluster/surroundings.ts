@@ -31,6 +31,9 @@ type Warn = (message: string) => void
 export async function prepare(settings: ClusterSettings, options: ClusterOptions, dataDir: DataDir, warn: Warn): Promise<Prepared> {
   if (process.platform === 'win32' && hasContainers(settings))
     throw new CodedError('RuntimeUnavailable', 'Cannot run containers on Windows. Use the sim runtime, a cluster with 0 nodes, or WSL 2.')
+  // As an ordinary cluster, it would run the templates itself.
+  if ((await dataDir.readState())['federation'] && !options.federation)
+    throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dataDir.path}": it holds a federation hub; add --federation`)
   const { name, host } = settings
   const [pki, port] = await Promise.all([loadPki(settings, dataDir, warn), choosePort(settings, dataDir)])
   const morePorts = await probePorts(host, settings.port === 0 ? 0 : settings.port + 1, settings.apiServers - 1)
@@ -58,7 +61,11 @@ export async function prepare(settings: ClusterSettings, options: ClusterOptions
     ...(externalEtcd ? { externalEtcd } : { store: await storeOf(dataDir) }),
     ...(etcd ? { etcd: etcd.listening } : {}),
   }
-  await dataDir.writeState({ ...(await dataDir.readState()), runtime: settings.runtime })
+  await dataDir.writeState({
+    ...(await dataDir.readState()),
+    runtime: settings.runtime,
+    ...(options.federation ? { federation: true } : {}),
+  })
   return { surroundings, runId, server, servers, kubeconfig, etcd: etcd?.access }
 }
 

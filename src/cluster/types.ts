@@ -1,5 +1,6 @@
 /** The public interface of a running cluster. */
 
+import type { Federation } from '../federation/protocol.js'
 import type { HostEvent } from '../kernel/host-insight.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import type { ActorInfo } from './actor-info.js'
@@ -49,6 +50,8 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly chaos: ClusterChaos
   /** Status, membership and snapshots of the store; see docs/guides/backup.md. */
   readonly store: ClusterStore
+  /** The members of a hub; see docs/guides/federation.md. */
+  readonly federation: Federation
   /** Supervision events, from the moment the iteration begins. */
   readonly events: AsyncIterable<ClusterEvent>
   /** The actors' last 5,000 log records and 5,000 supervision events, and with `follow` the new ones. */

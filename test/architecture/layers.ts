@@ -50,6 +50,11 @@ export const layers: Readonly<Record<string, Layer>> = {
   controllers: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
   scheduler: { may: ['base', 'telemetry', 'kernel', 'api', 'client'] },
   node: { may: ['base', 'telemetry', 'kernel', 'api', 'client', 'images', 'http', 'kubelet-api'] },
+  // Its actors are written like controllers. Registering a member reads a kubeconfig on the caller's thread.
+  federation: {
+    may: ['base', 'kernel', 'api', 'client'],
+    also: ['^src/controllers/framework/', '^src/cluster/(arguments/credential-files|drivers/argument-files)[.]ts$'],
+  },
   // Add-ons are written like controllers. Their definitions are typed by the cluster's settings.
   addons: {
     may: ['base', 'telemetry', 'kernel', 'api', 'client'],
@@ -77,6 +82,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       '^src/addons/(catalog[.]ts$|framework/|[^/]+/(protocol|client)[.]ts$)',
       '^src/node/runtime/drivers/(keep-server|process/launch|oci/(launch|probe))[.]ts$',
       '^src/etcd/drivers/client[.]ts$',
+      '^src/federation/(protocol|definitions|drivers/members)[.]ts$',
       // exec() and portForward() reach pods on other hosts by WebSocket.
       '^src/(http/(listener|drivers/websocket)|kubelet-api/protocol)[.]ts$',
     ],
@@ -131,6 +137,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     also: [
       '^src/sim/stepper/',
       '^src/(index|sim/(run|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',
+      '^src/federation/(protocol|drivers/members)[.]ts$',
       // Upstream's flags are taken apart where they are typed; the tables are the cluster's.
       '^src/cluster/arguments/(catalogue|config-file|parse)[.]ts$',
       '^src/kernel/thread/(platform|pool)[.]ts$',

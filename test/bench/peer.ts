@@ -17,7 +17,7 @@ export const peerVersions = (directory: string): string[] =>
   [join(directory, 'kube-apiserver'), 'etcd'].map((program) => execFileSync(program, ['--version'], { encoding: 'utf8' }).split('\n')[0])
 
 /** Resolves when the controllers work: the default service account exists. Client rate limits are raised, as Troupe has none. */
-export async function startPeer({ controllers = '*' } = {}) {
+export async function startPeer({ controllers = '*', bin = peerDirectory } = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'bench-peer-'))
   const path = (name: string) => join(directory, name)
   const pki = await createPki({ clusterName: 'peer', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] })
@@ -31,7 +31,7 @@ export async function startPeer({ controllers = '*' } = {}) {
   const children = []
   const run = (program: string, flags: object) => {
     const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
-    const child = spawn(join(peerDirectory, program), args, { stdio: ['ignore', log, log] })
+    const child = spawn(join(bin, program), args, { stdio: ['ignore', log, log] })
     children.push({ child, exited: once(child, 'exit') })
   }
   const served = (url: string) => until(url, async () => (await api.request('GET', url)).status === 200, 30_000)

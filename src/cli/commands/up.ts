@@ -32,6 +32,8 @@ export interface UpOptions extends ComponentWords, AddonFlags {
   readonly etcdCafile?: string
   readonly etcdCertfile?: string
   readonly etcdKeyfile?: string
+  readonly federation?: boolean
+  readonly clusterFailureThreshold?: number
   readonly pki?: string
   readonly takeOver?: boolean
   readonly tlsSan?: readonly string[]
@@ -114,6 +116,7 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
     ...(options.sharedThreads ? { sharedThreads: options.sharedThreads } : {}),
     ...addonOptions(options, file),
     ...storeOptions(options),
+    ...federationOptions(options.federation ?? file.federation, options.clusterFailureThreshold),
     ...(options.pki === undefined ? {} : { pki: options.pki }),
     ...(options.takeOver ? { takeOver: true } : {}),
     ...(options.tlsSan?.length ? { tlsSans: options.tlsSan } : {}),
@@ -295,4 +298,10 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
     await published?.withdraw()
     await cluster.stop()
   }
+}
+
+function federationOptions(federation: ClusterOptions['federation'], failureThresholdMs?: number): Pick<ClusterOptions, 'federation'> {
+  if (failureThresholdMs === undefined) return federation ? { federation } : {}
+  if (!federation) throw new CodedError('InvalidOption', 'Cannot start a cluster: --cluster-failure-threshold needs --federation')
+  return { federation: { failureThresholdMs } }
 }

@@ -7,6 +7,7 @@ import { addChaos } from './chaos.js'
 import { addControl } from './control.js'
 import { addDashboard } from './dashboard.js'
 import { addEnvtest } from './envtest.js'
+import { addFederation } from './federation.js'
 import { addHunt } from './hunt.js'
 import { addImage } from './image.js'
 import { addInspect } from './inspect.js'
@@ -39,6 +40,7 @@ export function buildProgram(run: Run): Command {
   addControl(program, run)
   addJoin(program, run)
   addImage(program, run)
+  addFederation(program, run)
   addEnvtest(program, run)
   addSim(program, run)
   addChaos(program, run)

@@ -37,6 +37,12 @@ export function addUp(program: Command, run: Run): void {
     .option('--chaos', 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them')
     .option('--addons <list>', 'Add-ons to enable: all, none, or a list of metrics, logs, cloud and ingress (default: none)')
     .option('--addon-option <addon.name=value>', 'Set an option of an add-on (repeatable)', collected, [])
+    .option('--federation', 'Start a federation hub, which runs no pods and propagates objects to member clusters')
+    .option(
+      '--cluster-failure-threshold <time>',
+      'With --federation: time until a failing member loses its replicas (default: 30s)',
+      duration,
+    )
     .option('--manifests <path>', 'Apply this file or folder at start (repeatable)', collected, [])
     .option('--start-timeout <time>', 'Fail if the cluster is not ready after this long (default: 60s, plus 250ms per node)', duration)
     .option('--config <file>', 'Configuration file (YAML); command-line options override it')

@@ -23,6 +23,7 @@ const readers = {
   advertiseAddress: asText,
   port: asInteger,
   apiServers: asInteger,
+  federation: asBoolean,
   pki: asText,
   tlsSans: asTexts,
   dataDir: asText,

@@ -37,11 +37,18 @@ function splitCsv(line: string): string[] | undefined {
   }
 }
 
+interface RemoteChoice {
+  /** Instead of the current context. */
+  readonly context?: string | undefined
+  /** Further fields of the cluster or user that must not be set. */
+  readonly refused?: readonly string[]
+}
+
 /** The server that a kubeconfig's current context leads to. `readFile` gets the files that it names. Throws code 'FileUnusable'. */
-export function readRemote(file: string, text: string, readFile: (path: string) => string): RemoteEndpoint {
+export function readRemote(file: string, text: string, readFile: (path: string) => string, choice: RemoteChoice = {}): RemoteEndpoint {
   const config = readDocument(file, text)
   const place = new Place(file)
-  const context = named(config, 'contexts', 'context', config['current-context'], place)
+  const context = named(config, 'contexts', 'context', choice.context ?? config['current-context'], place)
   const cluster = named(config, 'clusters', 'cluster', context.cluster, place)
   const user = context.user === undefined || context.user === '' ? {} : named(config, 'users', 'user', context.user, place)
   const url = asText(cluster.server, place.field('clusters').field('server'))
@@ -55,6 +62,7 @@ export function readRemote(file: string, text: string, readFile: (path: string) 
   const optional = (name: string, value: unknown) => (typeof value === 'string' && value !== '' ? { [name]: value } : {})
   for (const name of ['exec', 'auth-provider', 'username', 'tokenFile'])
     if (user[name] !== undefined) place.field('users').fail(`"${name}" is not supported: use a certificate or a token`)
+  for (const name of choice.refused ?? []) if (cluster[name] ?? user[name]) place.fail(`"${name}" is not supported`)
   return {
     url,
     ...optional('ca', pem(cluster, 'certificate-authority')),

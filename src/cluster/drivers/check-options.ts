@@ -34,6 +34,7 @@ const optionTypes: Readonly<Record<keyof ClusterOptions, Type>> = {
   apiServers: number,
   etcdPort: number,
   store: orOff({ ...object, fields: { etcd: required(etcd) } }),
+  federation: { ...either(primitive('boolean'), object), fields: { failureThresholdMs: number } },
   pki: string,
   takeOver: primitive('boolean'),
   tlsSans: strings,

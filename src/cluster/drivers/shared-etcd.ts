@@ -75,6 +75,7 @@ function sharedValues({ settings, options }: Applicant, pki: ClusterPki, frontPr
     'service account key': hashOf(createPublicKey(pki.serviceAccountKey)),
     'front proxy CA': caHashes(frontProxy.caCertificate).join(),
     'network mode': settings.advertiseAddress ? 'multi-host (--advertise-address)' : 'single-host (no --advertise-address)',
+    role: options.federation ? 'federation hub' : 'ordinary cluster',
     'pod range': `${clusterCidr} with a /${maskSize} per node`,
     'list of add-ons': addons.sort().join() || 'empty',
   }

@@ -1,6 +1,8 @@
 /** Assembles the test API of a cluster that has started. */
+
 import { describeActors } from '../actor-info.js'
 import { readManifests } from '../drivers/manifests.js'
+import { startHub } from '../federation.js'
 import type { Started } from '../lifecycle.js'
 import { replicaNames } from '../topology.js'
 import { type ApplyOptions, applyObjects, deleteObjects } from './apply.js'
@@ -39,6 +41,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   await pool.resume()
   const cloud = await createCloud(cluster, { connection, pool, settings, clock })
   cluster.nodeControl.usePool(pool)
+  if (cluster.options.federation) await startHub(cluster, async (objects) => apply(await readManifests(objects), atStart))
   await apply(manifests, atStart)
   await connection.call('save the initial checkpoint', atStart, async (signal) => {
     if (manifests.length > 0) await settled(signal)

@@ -1,0 +1,51 @@
+/** Makes a cluster a federation hub. The federation's own code is loaded on first use. */
+import { CodedError } from '../base/errors.js'
+import type { Federation } from '../federation/protocol.js'
+import { electionOf } from './leader-election.js'
+import type { Started } from './lifecycle.js'
+import type { ClusterOptions } from './options.js'
+import { withPlacement } from './placement.js'
+import type { ManifestSource } from './testing/options.js'
+import { controllerNames, supervisor, worker } from './topology.js'
+
+/** A hub's workloads are templates, so it runs only the controllers that maintain the API itself. */
+const hubControllers =
+  /^(namespace|garbage-collector|serviceaccount|root-ca|clusterrole|certificatesigning|resourcequota|validatingadmission|service-cidr|token-cleaner|storage-version)|-protection-/
+
+const thresholdOf = ({ federation }: ClusterOptions): number =>
+  (typeof federation === 'object' ? federation.failureThresholdMs : undefined) ?? 30_000
+
+/** The options that `federation` implies. Throws 'InvalidOption'. */
+export function withHubOptions(options: ClusterOptions): ClusterOptions {
+  if (!options.federation) return options
+  const refuse = (option: string, reason: string): never => {
+    throw new CodedError('InvalidOption', `Cannot start a federation hub: ${reason}`, { details: { option } })
+  }
+  if (options.nodes) refuse('nodes', 'it runs no pods, so nodes must be 0 or omitted')
+  if (!(thresholdOf(options) >= 1000)) refuse('federation.failureThresholdMs', 'the failure threshold must be at least 1s')
+  const unused = controllerNames.filter((name) => !hubControllers.test(name))
+  return { ...options, nodes: 0, disable: [...(options.disable ?? []), 'scheduler', 'kubelet', 'dns', ...unused] }
+}
+
+/** Installs the federation API and then starts its actors. */
+export async function startHub(cluster: Started, apply: (objects: ManifestSource) => Promise<unknown>): Promise<void> {
+  const { settings, options } = cluster
+  await apply((await import('../federation/definitions.js')).hubObjects)
+  const config = { failureThresholdMs: thresholdOf(options), ...electionOf(settings, 'troupe-federation') }
+  const actors = ['cluster', 'binding', 'execution'].map((controller) =>
+    worker('federation', `federation-${controller}`, { controller, ...config }),
+  )
+  await cluster.supervisor.startChild(
+    'control-plane',
+    withPlacement(supervisor('federation', actors), settings, { processes: options.processes ?? [] }),
+  )
+}
+
+export function clusterFederation(kubeconfig: string): Federation {
+  const load = async (): Promise<Federation> => (await import('../federation/drivers/members.js')).federationOf(kubeconfig)
+  return {
+    join: async (name, options) => (await load()).join(name, options),
+    unjoin: async (name, options) => (await load()).unjoin(name, options),
+    members: async (options) => (await load()).members(options),
+  }
+}

@@ -1,0 +1,40 @@
+/** The behaviour of a hub's three federation actors. */
+import { createClient } from '../client/client.js'
+import { type Election, whileLeading } from '../client/leadership.js'
+import { type ControllerKit, type Reconcile, runController } from '../controllers/framework/controller.js'
+import type { Behaviour } from '../kernel/behaviour.js'
+import type { NoProtocol } from '../kernel/protocol.js'
+import { BindingController } from './binding-controller.js'
+import { ClusterController } from './cluster-controller.js'
+import type { Connect } from './connections.js'
+import { ExecutionController } from './execution-controller.js'
+
+export interface FederationConfig {
+  readonly controller: 'cluster' | 'binding' | 'execution'
+  readonly failureThresholdMs: number
+  readonly election?: Election
+}
+
+/** Enough that requests to a member that has just fallen silent do not hold up the others. */
+const workers = 32
+
+export const federationActor: Behaviour<NoProtocol, FederationConfig, { readonly connect: Connect }> = {
+  role: 'federation',
+  init(context, config, { connect }) {
+    const { name } = context.self
+    const start = (kit: ControllerKit): Reconcile => {
+      const controller = {
+        cluster: () => new ClusterController(kit, connect, config.failureThresholdMs),
+        binding: () => new BindingController(kit),
+        execution: () => new ExecutionController(kit, connect),
+      }[config.controller]()
+      return (key) => controller.reconcile(key)
+    }
+    let inspect = (): unknown => ({ standby: true })
+    whileLeading(context, config.election, (transport) => {
+      const client = createClient({ transport, clock: context.clock, userAgent: name })
+      inspect = runController({ name, workers, start }, { context, client })
+    })
+    return { inspect: () => inspect() }
+  },
+}

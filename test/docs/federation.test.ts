@@ -1,0 +1,21 @@
+/** Runs the examples of the federation guide. */
+import t from 'tap'
+import { docExamples } from '../support/doc-examples.js'
+import { noKubectl } from '../support/kubectl.js'
+
+t.setTimeout(240_000)
+
+t.test('the federation guide', { skip: noKubectl() }, async (t) => {
+  const { sh, js, block } = docExamples(t, 'docs/guides/federation.md')
+  try {
+    t.match((await sh(block('Start a hub and two members', 'sh'))).stdout, /west +true +v1\.36/)
+    t.match((await sh(block('Propagate a Deployment', 'sh'))).stdout, /web-deployment +True +True.*web +2\/2 .*nginx:1\.28/s)
+    t.match((await sh('troupe federation members --name east', 2)).stderr, /not a federation hub/)
+    t.match((await sh('troupe federation unjoin north --kubeconfig hub.conf', 4)).stderr, /the members are: east, west/)
+    t.match((await sh(block('Clean up', 'sh'))).stdout, /Removed "west"/)
+    t.match((await sh('troupe up -d --name hub', 5)).stderr, /add --federation/)
+  } finally {
+    await sh('for name in hub east west; do troupe down --name $name || true; done')
+  }
+  t.match((await js(block('From a program', 'js'))).stdout, /ready: true/)
+})
