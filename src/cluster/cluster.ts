@@ -14,8 +14,14 @@ import type { TestApi } from './testing/types.js'
 import { controllerNames } from './topology.js'
 import type { Cluster, Progress } from './types.js'
 
+/** A registered symbol also works through useCluster()'s proxy and from Jest's sandbox. */
+const internalsKey = Symbol.for('troupe.internals')
+
 /** The parts behind each Cluster, for Troupe's own tools. Not public. */
-export const internals = new WeakMap<Cluster, Started>()
+export const internals = {
+  get: (cluster: Cluster): Started | undefined => Object(cluster)[internalsKey],
+  set: (cluster: Cluster, value: Started): void => void Object.defineProperty(cluster, internalsKey, { value }),
+}
 
 /**
  * Starts a cluster and resolves when it is ready to use. On failure it cleans up and rejects with a CodedError (ClusterErrorCode).

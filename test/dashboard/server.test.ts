@@ -8,7 +8,7 @@ import { startDashboard } from '../../src/dashboard/drivers/dashboard.js'
 import { startCluster, until } from '../support/cluster.js'
 import { configMap, deployment, podSpec } from '../support/manifests.js'
 
-const cluster = await startCluster(t, { nodes: 1, runtime: 'sim' })
+const cluster = await startCluster(t, { nodes: 1, runtime: 'sim', addons: ['metrics'] })
 const dashboard = await startDashboard(cluster)
 const secretOf = (url) => url.split('#token=')[1]
 const token = secretOf(dashboard.url)
@@ -147,6 +147,22 @@ t.test('a StatefulSet rolls back to exactly its earlier template', async (t) => 
   await cluster.apply({ ...deployment('db', 1, podSpec({ nodeSelector: { disk: 'ssd' } })), kind: 'StatefulSet' })
   await call('resources/rollback', { ...target, revision: 1 })
   t.strictSame((await cluster.client.get('statefulset/db')).spec.template, first.spec.template)
+})
+
+t.test('every kind can be listed, and its first object opened', async (t) => {
+  const opened = []
+  for (const { type } of await call('resources/kinds', {})) {
+    const { item, error } = await firstFrame('resources/table', { type })
+    t.equal(error, undefined, type)
+    if (item.rows[0] && !type.startsWith('pods')) opened.push((await call('resources/object', { ...item.rows[0][1], type })).kind)
+  }
+  for (const kind of ['Node', 'NodeMetrics', 'Event', 'ClusterRole']) t.ok(opened.includes(kind), kind)
+})
+
+t.test("the cluster of a test runner's useCluster() has a dashboard", async (t) => {
+  await using proxied = await startDashboard(new Proxy({}, { get: (_, member) => cluster[member] }))
+  t.equal((await send('/', { method: 'GET', port: proxied.port })).status, 200)
+  await t.rejects(startDashboard(undefined), { code: 'InvalidOption' })
 })
 
 t.test('the owner tree ends at a cycle', async (t) => {

@@ -205,6 +205,7 @@ test('Actors kills, hangs, pauses, partitions and heals by a click', async (t) =
     await click('Heal', panel)
     await region('Active faults').waitFor({ state: 'detached' })
   }
+  t.ok((await actor('job-controller')).dormant, 'a partition wakes no dormant controller')
   await tab('Peers')
   await click('Cut', page.getByRole('row', { name: 'apiserver' }))
   await click('Heal all')
@@ -287,7 +288,7 @@ test('the theme follows the system until switched, and a narrow window does not 
     raft: 'store-1',
     resources: 'too-big',
     chaos: 'Plan',
-    logs: 'listening',
+    logs: 'lines, live',
   })) {
     await visit(view)
     await page.locator(`main > [class*="${view}"]`).getByText(text).first().waitFor()

@@ -43,7 +43,7 @@ type Named = { readonly name: string }
 
 export interface ActorsApi {
   calls: {
-    /** A partition separates the actor from `peer`, by default from all actors. */
+    /** A partition separates the actor from `peer`, by default from all actors that are not dormant. */
     act: { params: Named & { action: ActorAction; peer?: string }; result: undefined }
     samples: { params: Named; result: readonly Sample[] }
     logs: { params: Named; result: readonly ActorLogLine[] }

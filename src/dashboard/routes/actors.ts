@@ -16,12 +16,15 @@ export function actorRoutes(backend: Backend): Routes<ActorsApi> {
     if (!actor) throw new CodedError('NoSuchActor', `No actor is named "${name}"`)
     return actor
   }
+  // A fault wakes every dormant actor that it names.
+  const othersAwake = (name: string) =>
+    actorsIn(parts.supervisor.tree()).flatMap((one) => (one.dormant || one.name === name ? [] : one.name))
   return {
     calls: {
       async act({ name, action, peer }) {
         const { state } = find(name)
         if (action === 'restart') await cluster.restart(name)
-        else if (action === 'partition') await cluster.chaos.inject({ type: action, a: [name], b: [peer || '*'] })
+        else if (action === 'partition') await cluster.chaos.inject({ type: action, a: [name], b: peer ? [peer] : othersAwake(name) })
         else if (action === 'hang' || action === 'pause') await cluster.chaos.inject({ type: action, actors: [name] })
         else if (action !== 'kill') throw new CodedError('BadRequest', `Unknown action "${action}"`)
         else if (!(await cluster.kill(name))) throw new CodedError('NotRunning', `Cannot kill ${name}: its state is ${state}`)

@@ -73,6 +73,8 @@ function Health({ cluster }: { cluster: ClusterSummary }) {
   return cluster.degraded ? <Badge tone="warn">Degraded</Badge> : <Badge tone="ok">Live</Badge>
 }
 
+const shortList = (names: readonly string[]): string => (names.length > 3 ? `${names[0]} and ${names.length - 1} others` : names.join(', '))
+
 function ActiveFaults({ cluster: { faults, plans } }: { cluster: ClusterSummary }) {
   if (faults.length + plans.length === 0) return null
   return (
@@ -80,7 +82,8 @@ function ActiveFaults({ cluster: { faults, plans } }: { cluster: ClusterSummary 
       <strong>Active faults</strong>
       {faults.map(({ id, fault, actors }) => (
         <Action key={id} title="Heal this fault" run={() => clusterApi.call('heal', { id })}>
-          {fault.type} {actors.length > 3 ? `${actors.length} actors` : actors.join(', ')} <span aria-hidden="true">✕</span>
+          {fault.type} {fault.type === 'partition' ? `${shortList(fault.a)} from ${shortList(fault.b)}` : shortList(actors)}{' '}
+          <span aria-hidden="true">✕</span>
         </Action>
       ))}
       {plans.length > 0 && <span>Plan {plans.join(', ')}</span>}

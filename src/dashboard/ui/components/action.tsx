@@ -32,9 +32,10 @@ interface ActionProps {
 
 export function Action({ run, done, submit, ...rest }: ActionProps) {
   const [isBusy, setBusy] = useState(false)
-  const press = async (event: Event): Promise<void> => {
+  const press = async (event: MouseEvent): Promise<void> => {
     event.preventDefault()
-    if (isBusy) return
+    // The second half of a double click could hit the next step's button, such as Save after Review.
+    if (isBusy || event.detail > 1) return
     setBusy(true)
     await run().then(
       () => done && toast(done),

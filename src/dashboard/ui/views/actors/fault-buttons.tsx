@@ -7,7 +7,7 @@ const actions: readonly { action: ActorAction; label: string; done: string; titl
   { action: 'kill', label: 'Kill', done: 'Killed', title: 'End the thread. Its supervisor restarts it' },
   { action: 'hang', label: 'Hang', done: 'Blocked', title: 'Block the event loop until the watchdog ends the thread' },
   { action: 'pause', label: 'Pause', done: 'Paused', title: 'Suspend messages and timers until healed' },
-  { action: 'partition', label: 'Partition', done: 'Partitioned', title: 'Cut it off from all other actors until healed' },
+  { action: 'partition', label: 'Partition', done: 'Partitioned', title: 'Cut it off from all running actors until healed' },
 ]
 
 export function FaultButtons({ actor }: { actor: Identity }) {

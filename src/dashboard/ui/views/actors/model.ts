@@ -10,16 +10,12 @@ export type Identity = Pick<ActorNode, 'name' | 'role'>
 
 const matches = (globs: readonly string[], { name, role = '' }: Identity): boolean => matchesActor(globs, { name, role })
 
-/** The `*` side of a partition does not count as a target. */
+/** When a partition cuts one actor off from many, only that one counts as its target. */
 export function faultsOn(actor: Identity) {
-  return (summary.value?.faults ?? []).filter(({ fault, actors }) =>
-    fault.type === 'partition'
-      ? matches(
-          [...fault.a, ...fault.b].filter((glob) => glob !== '*'),
-          actor,
-        )
-      : actors.includes(actor.name),
-  )
+  return (summary.value?.faults ?? []).filter(({ fault, actors }) => {
+    if (fault.type !== 'partition') return actors.includes(actor.name)
+    return matches(fault.a, actor) || (fault.b.length <= fault.a.length && matches(fault.b, actor))
+  })
 }
 
 export function arePartitioned(one: Identity, other: Identity): boolean {

@@ -137,7 +137,7 @@ function Verdict({ run: { name, outcome, elapsedMs, writes, result } }: { run: R
   }
   return (
     <Card title="Verdict" class="chaos-verdict" tools={<span class="muted">{name}</span>}>
-      <Notice tone={tone}>{[text, ...(result?.verdict.reasons ?? []), ...unsafe, ...(result?.notes ?? [])].join('\n')}</Notice>
+      <Notice tone={tone}>{[text, ...(result?.verdict.reasons ?? []), ...unsafe, ...(result?.notes ?? [])].join('\n• ')}</Notice>
       <div class="pad">
         <Facts class="stats" of={facts} />
       </div>

@@ -25,13 +25,13 @@ steps:
   'Lose the quorum': `name: quorum-lost
 duration: 10s
 steps:
-  - name: split-store
+  - name: pause-two
     at: 3s
     for: 3s
     fault:
-      type: partition
-      a: store-*
-      b: store-*
+      type: pause
+      actors: store-*
+      pick: 2
 `,
   'Kill random controllers': `name: controller-crashes
 duration: 12s

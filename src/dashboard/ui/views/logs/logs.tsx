@@ -167,7 +167,7 @@ function Line({
       ) : (
         <>
           {line.slice(0, start)}
-          <mark>{line.slice(start, end)}</mark>
+          <mark class="warn">{line.slice(start, end)}</mark>
           {line.slice(end)}
         </>
       )}

@@ -16,6 +16,9 @@ interface Field {
   text(row: Row): string
 }
 
+/** The columns of `-o wide` that are shown while no object is open. */
+const wideColumns = ['IP', 'Node']
+
 const { compare } = new Intl.Collator('en', { numeric: true })
 
 export function ObjectTable({ type, kind, namespace }: { type: string; kind: Kind | undefined; namespace: string }) {
@@ -60,13 +63,11 @@ function fieldsOf({ columns, rows }: Table, withNamespace: boolean): Field[] {
     let length = name === 'Age' ? 6 : name.length + 1
     if (name !== 'Age') for (const row of rows.values()) length = Math.max(length, text(row).length + (name === 'Status' ? 2 : 0))
     // In steps, so that columns rarely move.
-    const width = Math.ceil(Math.min(60, length) / 3) * 22
-    return { name, text, track: `minmax(${Math.min(210, width)}px, ${width}fr)` }
+    const width = Math.ceil(Math.min(60, length) / 3) * 24
+    return { name, text, track: `minmax(${Math.min(260, width)}px, ${width}fr)` }
   }
   const fields = columns.flatMap(({ name, priority }, i) =>
-    priority && name !== 'Node' && name !== 'IP'
-      ? []
-      : field(name, name === 'Age' ? (row) => age(row.createdAt) : (row) => row.cells[i] ?? ''),
+    priority && !wideColumns.includes(name) ? [] : field(name, name === 'Age' ? (row) => age(row.createdAt) : (row) => row.cells[i] ?? ''),
   )
   return withNamespace
     ? fields.toSpliced(
@@ -88,8 +89,9 @@ function arrange(rows: Row[], fields: readonly Field[], filter: string | undefin
   return kept.sort((a, b) => direction * byField(a, b) || order(a.namespace, b.namespace) || order(a.name, b.name))
 }
 
-function Rows({ fields, rows }: { fields: readonly Field[]; rows: readonly Row[] }) {
+function Rows({ fields: all, rows }: { fields: readonly Field[]; rows: readonly Row[] }) {
   const { object, sort } = useRoute().params
+  const fields = object ? all.filter(({ name }) => !wideColumns.includes(name)) : all
   const header = fields.map(({ name }) => (
     <button
       key={name}
