@@ -17,7 +17,7 @@ const cluster = await createCluster({ advertiseAddress: bridgeAddress })
 const args = joinArguments(await cluster.tokens.create())
 const hosts = []
 const times = []
-let worker
+let worker: Awaited<ReturnType<typeof joinHost>>
 for (let round = 0; round < rounds; round++) {
   const host = await startHost(`worker-${round}`)
   hosts.push(host)

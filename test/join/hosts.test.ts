@@ -26,7 +26,7 @@ const sh = async (pod, script) => (await client.exec(`pod/${pod}`, ['sh', '-c', 
 const get = (pod, target) => sh(pod, `timeout 3 wget -qO- http://${target}`)
 const eventually = (pod, target) => until(`${pod} reaches ${target}`, async () => (await get(pod, target)) || undefined, 60_000)
 const ipOf = async (pod) => (await cluster.waitFor(`pod/${pod}`, 'Ready', { timeoutMs: 90_000 })).status.podIP
-let worker
+let worker: Awaited<ReturnType<typeof joinHost>>
 
 await t.test("another network's CNI configuration stops a join before it changes anything", async (t) => {
   await one.ok('mkdir other; echo {} >other/05-other.conflist')

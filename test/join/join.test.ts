@@ -97,7 +97,7 @@ await t.test('other bad input', async (t) => {
 await t.test('a server with a wrong clock, another certificate or no API', async (t) => {
   const info = JSON.stringify(await client.get('configmap/cluster-info', { namespace: 'kube-public' }))
   const credentials = new Set()
-  let respond
+  let respond = (_response) => {}
   const server = await fakeServer(t, ({ headers }, response) => {
     credentials.add(headers.authorization)
     respond(response)

@@ -15,6 +15,7 @@ const path = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
 const responseBytesMax = 2 * 1024 * 1024
 /** A new API server's certificate is valid from one minute ago. */
 const skewMsMax = 60_000
+const responseWaitMs = 30_000
 const signatureWaitMs = 15_000
 const newToken = 'Create one with "troupe token create --print-join-command".'
 
@@ -29,6 +30,7 @@ export async function fetchClusterInfo(options: HttpTransportOptions, signal: Ab
   const sentAt = Date.now()
   const body: Uint8Array[] = []
   let size = 0
+  const timer = setTimeout(transport.close, responseWaitMs)
   try {
     const { status, headers, chunks } = await transport.open({ method: 'GET', path, headers: {} }, { signal })
     checkClock(Date.parse(headers['date'] ?? ''), sentAt)
@@ -42,6 +44,7 @@ export async function fetchClusterInfo(options: HttpTransportOptions, signal: Ab
     if (!(error instanceof CodedError && error.cause)) throw error
     throw new CodedError('ServerUnreachable', `no connection to ${options.server}: ${messageOf(error.cause)}`, { cause: error })
   } finally {
+    clearTimeout(timer)
     transport.close()
   }
 }

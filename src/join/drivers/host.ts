@@ -59,10 +59,20 @@ async function mtuOf(address: string): Promise<number> {
   return Math.min(1_500, ...links.flatMap(({ mtu }) => mtu ?? []))
 }
 
+/** After a reboot the kubelet may start pods before the proxy has read their policies. The proxy replaces this table. */
+async function blockPodsUntilPolicies(podCidr: string): Promise<void> {
+  const table = `ip ${hostTableNames.policies}`
+  const chain = `type filter hook forward priority 0; ip saddr ${podCidr} drop; ip daddr ${podCidr} drop;`
+  await nft(hostNamespace, [`create table ${table}`, `table ${table} { chain starting { ${chain} }; }`]).catch((error) => {
+    if (!messageOf(error).includes('File exists')) throw error
+  })
+}
+
 /** ptp instead of a bridge: all pod traffic is routed, so it passes nftables without the br_netfilter module. */
 export async function configureHost({ options, dnsIp }: StoredNode, dataDir: string, nodeIp: string, podCidr: string): Promise<void> {
   if (dnsIp) await ip(hostNamespace, [`address replace ${dnsIp}/32 dev lo scope host`])
   if (!options.cniConfDir) return
+  await blockPodsUntilPolicies(podCidr)
   const forwarding = '/proc/sys/net/ipv4/ip_forward'
   if ((await readFile(forwarding, 'utf8')).trim() !== '1') await writeFile(forwarding, '1')
   const ipam = { type: 'host-local', dataDir: ipamDirIn(dataDir), ranges: [[{ subnet: podCidr }]], routes: [{ dst: '0.0.0.0/0' }] }
