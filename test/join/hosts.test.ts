@@ -133,3 +133,15 @@ await t.test('leave removes the node from its host', async (t) => {
   await client.delete('node/two')
   await until('the route is gone', async () => (await one.ok('ip route show proto 84')) === '')
 })
+
+await t.test("with an external pod network, the node uses the host's CNI configuration and adds no routes", async (t) => {
+  const ipam = { type: 'host-local', subnet: '10.244.7.0/24', routes: [{ dst: '0.0.0.0/0' }] }
+  await two.ok('cat >/etc/cni/net.d/20-own.conflist', {
+    input: JSON.stringify({ cniVersion: '0.4.0', name: 'own', plugins: [{ type: 'ptp', ipam }] }),
+  })
+  await joinHost(two, [...args, '--node-name', 'own', '--pod-network', 'external'])
+  await cluster.apply([webPod('c', 'own'), webService('c')])
+  t.match(await ipOf('c'), '10.244.7.')
+  t.equal(await eventually('c', (await client.get('service/c')).spec.clusterIP), 'c')
+  for (const host of [one, two]) t.equal(await host.ok('ip route show proto 84'), '')
+})

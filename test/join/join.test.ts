@@ -117,6 +117,15 @@ await t.test('a server with a wrong clock, another certificate or no API', async
   t.same([...credentials], [undefined], 'the token was never sent')
 })
 
+await t.test('a node without a proxy runs only its kubelet', async (t) => {
+  const node = await joinCluster({ ...good, nodeName: 'bare', disable: ['proxy'] })
+  t.teardown(node.stop)
+  t.same(
+    (await node.actors()).map(({ name }) => name),
+    ['kubelet-bare'],
+  )
+})
+
 await t.test('of two joins with one name, one succeeds', async (t) => {
   const results = await Promise.allSettled([1, 2].map(() => joinCluster({ ...good, nodeName: 'second' })))
   await Promise.all(results.map(({ value }) => value?.stop()))
