@@ -18,6 +18,11 @@ export const isConflict = (error: unknown): boolean => reasonOf(error) === 'Conf
 export const isExpired = (error: unknown): boolean =>
   error instanceof ApiError && (error.status.code === 410 || error.status.reason === 'Expired')
 
+/** For Promise.catch(). A conflict is rethrown like any other error: no watch event need follow it, so only a retry repeats the work. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error
+}
+
 /** Whether the error says that the namespace is going away (causes: NamespaceTerminating): nothing can be created in it. */
 export function isNamespaceTerminating(error: unknown): boolean {
   return error instanceof ApiError && (error.status.details?.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating')

@@ -56,8 +56,8 @@ export function createStatusWriter({ context, client, pod: newest }: StatusWrite
       )
       queue.forget(key)
     } catch (error) {
-      if (context.signal.aborted || isNotFound(error) || isConflict(error)) return
-      context.log.warn('cannot write pod status', { pod: key, error: messageOf(error) })
+      if (context.signal.aborted || isNotFound(error)) return
+      if (!isConflict(error)) context.log.warn('cannot write pod status', { pod: key, error: messageOf(error) })
       if (!sayings.has(key)) sayings.set(key, wanted)
       queue.addRateLimited(key)
     }

@@ -1,6 +1,7 @@
 /** The `controllers` scenario covers the whole catalogue. A new controller fails here until the scenario gives it work. */
 import { setMaxListeners } from 'node:events'
 import t from 'tap'
+import { parsePlan } from '../../src/chaos/parse-plan.js'
 import { controllerNames } from '../../src/controllers/catalog.js'
 import { nextTurn } from '../../src/kernel/thread/platform.js'
 import { listen } from '../../src/sim/listen.js'
@@ -26,4 +27,13 @@ t.test('every controller writes, and the run replays', { timeout: 300_000 }, asy
     [],
   )
   t.equal((await run()).hash, hash)
+})
+
+t.test('controllers retry a conflict that no watch event follows', { timeout: 300_000 }, async (t) => {
+  const fault = { type: 'api-error', code: 409, probability: 0.5, requests: { actor: ['controller', 'scheduler'], verb: ['write'] } }
+  const plan = parsePlan({ name: 'conflicts', duration: '10s', steps: [{ name: 'conflict', at: '0s', for: '10s', fault }] })
+  for (const seed of ['1', '2', '3']) {
+    const { result } = await playScenario({ scenario: controllers, seed, options: { plan } }, { turn: nextTurn })
+    t.equal(result.message, '', `seed ${seed}`)
+  }
 })

@@ -5,7 +5,7 @@
 import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { Secret } from '../../api/types/core-v1.js'
 import { configMaps } from '../../client/resources.js'
-import { isConflict, isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound } from '../../client/status-error.js'
 import { tokenField, tokenLeftMs, watchBootstrapTokens } from '../framework/bootstrap-tokens.js'
 import type { Controller } from '../framework/controller.js'
 import type { ControllerCrypto } from '../framework/crypto.js'
@@ -33,9 +33,7 @@ export const bootstrapSignerController: Controller = {
         data[signaturePrefix + id] = detachedSignature(await kit.crypto(), kubeconfig, id, secret)
       }
       if (semanticallyEqual(data, info.data)) return undefined
-      await kit.client.update(configMaps, { ...info, data }).catch((error) => {
-        if (!isNotFound(error) && !isConflict(error)) throw error
-      })
+      await kit.client.update(configMaps, { ...info, data }).catch(ignoreNotFound)
       return undefined
     }
   },

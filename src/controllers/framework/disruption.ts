@@ -1,7 +1,7 @@
 /** What is said of a pod before a controller takes it away: by its condition DisruptionTarget Jobs and people tell that it did not fail by itself. */
 import type { Pod } from '../../api/types/core-v1.js'
 import { pods } from '../../client/resources.js'
-import { isConflict, isNotFound } from '../../client/status-error.js'
+import { isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import type { ControllerKit } from './controller.js'
 
@@ -38,6 +38,6 @@ export async function announceDisruption(
       { subresource: 'status', ...(namespace ? { namespace } : {}) },
     )
   } catch (error) {
-    if (!isNotFound(error) && !isConflict(error)) throw error
+    if (!isNotFound(error)) throw error
   }
 }

@@ -1,6 +1,6 @@
 /** Finalizers set and taken, of the version that was looked at; a conflict means that there is a newer one, which brings another look. */
 import type { ApiObject, ResourceType } from '../../client/resources.js'
-import { isConflict, isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound } from '../../client/status-error.js'
 import type { ControllerKit } from './controller.js'
 
 type Kit = Pick<ControllerKit, 'client'>
@@ -29,7 +29,5 @@ async function setFinalizers<T extends ApiObject>(
   object: T,
   finalizers: string[],
 ): Promise<void> {
-  await client.update(resource, { ...object, metadata: { ...object.metadata, finalizers } }).catch((error) => {
-    if (!isNotFound(error) && !isConflict(error)) throw error
-  })
+  await client.update(resource, { ...object, metadata: { ...object.metadata, finalizers } }).catch(ignoreNotFound)
 }

@@ -10,7 +10,7 @@ import { messageOf } from '../../base/errors.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import type { ApiObject } from '../../client/resources.js'
-import { isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
 import { tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
@@ -330,8 +330,4 @@ async function removeFinalizer(
   await client
     .patch(resource, name, 'merge', { metadata: { uid, resourceVersion, finalizers: left } }, namespace ? { namespace } : {})
     .catch(ignoreNotFound)
-}
-
-function ignoreNotFound(error: unknown): void {
-  if (!isNotFound(error)) throw error
 }

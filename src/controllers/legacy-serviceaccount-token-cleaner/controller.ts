@@ -6,7 +6,7 @@
 import { invalidSinceLabel, lastUsedLabel, trackingConfigMap } from '../../api/meta/secret-tokens.js'
 import type { Pod, Secret, ServiceAccount, Volume } from '../../api/types/core-v1.js'
 import { configMaps, pods, secrets, serviceAccounts } from '../../client/resources.js'
-import { isConflict, isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
 import { formatTime, parseTime } from '../../client/time.js'
 import type { Controller, ControllerKit } from '../framework/controller.js'
 
@@ -57,9 +57,7 @@ async function clean(kit: ControllerKit, unusedMs: number): Promise<void> {
     const step = invalidSince
       ? client.delete(secrets, name, { namespace, preconditions: resourceVersion ? { resourceVersion } : {} })
       : client.patch(secrets, name, 'merge', { metadata: { uid, labels: { [invalidSinceLabel]: day(now()) } } }, { namespace })
-    await step.catch((error) => {
-      if (!isNotFound(error) && !isConflict(error)) throw error
-    })
+    await step.catch(ignoreNotFound)
   }
 }
 

@@ -10,7 +10,7 @@ import { messageOf } from '../../base/errors.js'
 import { type DiscoveredResource, discover } from '../../client/discovery.js'
 import type { Informer } from '../../client/informer.js'
 import { keyOf, namespaces as namespacesResource } from '../../client/resources.js'
-import { isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
 import { mutated } from '../mutants.js'
 import { type Emptying, emptyingConditions } from './reconcile.js'
@@ -84,10 +84,6 @@ async function empty({ client }: ControllerKit, namespace: string): Promise<Empt
   for (const pods of content.filter(isPods)) await clear(pods)
   if (remaining.size === 0 && deletionErrors.length === 0) for (const resource of content) if (!isPods(resource)) await clear(resource)
   return { failures, deletionErrors, remaining, finalizers }
-}
-
-function ignoreNotFound(error: unknown): void {
-  if (!isNotFound(error)) throw error
 }
 
 async function finalize({ client, writes }: ControllerKit, namespaces: Informer<Namespace>, namespace: Namespace): Promise<void> {

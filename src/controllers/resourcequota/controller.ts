@@ -17,7 +17,7 @@ import { discover } from '../../client/discovery.js'
 import { byNamespace } from '../../client/indexer.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import { type ApiObject, keyOf, type ResourceType, resourceQuotas, splitKey } from '../../client/resources.js'
-import { isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
 import { pace } from '../framework/pace.js'
 import { countedFor, type GroupResource, isMeasured } from './counted.js'
@@ -175,8 +175,4 @@ function stopIdleMonitors(state: State): void {
 function stopMonitor({ monitors }: State, name: string): void {
   monitors.get(name)?.stop.abort(new Error('no quota counts it'))
   monitors.delete(name)
-}
-
-function ignoreNotFound(error: unknown): undefined {
-  if (!isNotFound(error)) throw error
 }

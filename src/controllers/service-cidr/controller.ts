@@ -6,7 +6,7 @@ import { findCondition, setCondition } from '../../api/meta/conditions.js'
 import type { IPAddress, ServiceCIDR } from '../../api/types/networking-v1.js'
 import { type Cidr, cidrContains, parseCidr, parseIp } from '../../api/validation/ip.js'
 import { ipAddresses, serviceCidrs } from '../../client/resources.js'
-import { isConflict, isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound } from '../../client/status-error.js'
 import { formatTime, parseTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
@@ -79,10 +79,7 @@ async function say({ client, now }: ControllerKit, range: ServiceCIDR, condition
   // The range that the cluster began with says it in words of its own.
   if (old?.status === condition.status) return
   const conditions = [...setCondition(range.status?.conditions, condition, formatTime(now()))]
-  await client.patch(serviceCidrs, range.metadata.name, 'merge', { status: { conditions } }, { subresource: 'status' }).catch(ignoreGone)
-}
-
-/** A conflict brings the newer object, and with it another turn. */
-function ignoreGone(error: unknown): void {
-  if (!isNotFound(error) && !isConflict(error)) throw error
+  await client
+    .patch(serviceCidrs, range.metadata.name, 'merge', { status: { conditions } }, { subresource: 'status' })
+    .catch(ignoreNotFound)
 }

@@ -1,6 +1,6 @@
 /** Deletes bootstrap tokens that have expired (pkg/controller/bootstrap/tokencleaner.go). */
 import { secrets } from '../../client/resources.js'
-import { isConflict, isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound } from '../../client/status-error.js'
 import { tokenLeftMs, watchBootstrapTokens } from '../framework/bootstrap-tokens.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 
@@ -16,9 +16,7 @@ export const tokenCleanerController: Controller = {
       if (left === Number.POSITIVE_INFINITY) return undefined
       if (left > 0) return { againAfterMs: left }
       const { name = '', namespace = '', uid } = token?.metadata ?? {}
-      await kit.client.delete(secrets, name, { namespace, preconditions: uid ? { uid } : {} }).catch((error) => {
-        if (!isNotFound(error) && !isConflict(error)) throw error
-      })
+      await kit.client.delete(secrets, name, { namespace, preconditions: uid ? { uid } : {} }).catch(ignoreNotFound)
       return undefined
     }
   },
