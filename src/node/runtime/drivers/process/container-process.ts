@@ -10,7 +10,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readlinkSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import type { ContainerSecurity, NamespaceModes } from '../../runtime.js'
 import { spawnWithPipes } from '../pipes.js'
@@ -178,17 +178,22 @@ function lostVariables(env: Readonly<Record<string, string>>): string[] {
   return lost.length ? ['env', '--', ...lost.map(([name, value]) => `${name}=${value}`)] : []
 }
 
-/** Sets the size of the terminal a process has as its standard input. */
-export function resizeTerminal(pid: number, width: number, height: number, level: Level): void {
-  const leaf = descendants(pid).find((each) => isTerminal(each)) ?? pid
+const pendingResizes = new Map<number, NodeJS.Timeout>()
+
+/** Sets the size of the terminal a process has as its standard input. A client's first size arrives before the terminal exists. */
+export function resizeTerminal(pid: number, width: number, height: number, level: Level, attempts = 100): void {
+  clearTimeout(pendingResizes.get(pid))
+  pendingResizes.delete(pid)
   const stty = level.tools['stty']
-  if (stty && process.platform === 'linux')
-    spawn(stty, ['-F', `/proc/${leaf}/fd/0`, 'rows', String(height), 'cols', String(width)], { stdio: 'ignore' }).on('error', () => {})
+  if (!stty || process.platform !== 'linux' || attempts === 0) return
+  const leaf = [...descendants(pid), pid].find(isTerminal)
+  if (leaf === undefined) pendingResizes.set(pid, setTimeout(() => resizeTerminal(pid, width, height, level, attempts - 1), 50).unref())
+  else spawn(stty, ['-F', `/proc/${leaf}/fd/0`, 'rows', String(height), 'cols', String(width)], { stdio: 'ignore' }).on('error', () => {})
 }
 
 function isTerminal(pid: number): boolean {
   try {
-    return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ')[4] !== '0'
+    return readlinkSync(`/proc/${pid}/fd/0`).includes('/pts/')
   } catch {
     return false
   }
