@@ -12,6 +12,7 @@ const full = [
   'kubelet-api/process-node',
   'node/oci/',
   'node/cri/',
+  'node/csi/',
   'ha/',
   'join/hosts',
   'join/upstream',

@@ -58,8 +58,9 @@ export const gatesWithoutEffect: Readonly<Record<string, ReadonlySet<string>>> =
     KubeletPodResourcesDynamicResources KubeletPodResourcesGet KubeletPodResourcesListUseActivePods`),
   'Images are removed only by `troupe image rm` and `prune`': words('ImageMaximumGCAge KubeletSeparateDiskGC'),
   'Any pod may use an image that is already in the store': words('KubeletEnsureSecretPulledImages'),
-  'No credential provider, CSI or device plugins': words(`CSIServiceAccountTokenSecrets KubeletServiceAccountTokenForCredentialProviders
-    MutableCSINodeAllocatableCount ResourceHealthStatus ResourceHealthStatusMessage`),
+  'No credential provider or device plugins': words(`KubeletServiceAccountTokenForCredentialProviders
+    ResourceHealthStatus ResourceHealthStatusMessage`),
+  'The volume limit of a CSI driver is read only when it registers': words('MutableCSINodeAllocatableCount'),
   'Client certificates do not carry a user uid': words('AllowParsingUserUIDFromCertAuth'),
   'No systemd integration': words('GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority SystemdWatchdog'),
   'No SELinux labelling': words('SELinuxChangePolicy SELinuxMountReadWriteOncePod'),

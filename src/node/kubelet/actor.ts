@@ -22,6 +22,8 @@ import { addressAt, createAddressPool, parseCidr } from '../network/ipam.js'
 import type { Runtime, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { Attachments } from './attachments.js'
 import { type KubeletConfig, reservedAddresses } from './config.js'
+import type { CsiHost } from './csi/host.js'
+import { CsiMounts } from './csi/mounts.js'
 import { ConfigError } from './environment.js'
 import { createEvictionManager } from './eviction.js'
 import { createHostPorts } from './host-ports.js'
@@ -50,6 +52,8 @@ export interface KubeletPorts {
   prober(config: KubeletConfig, context: Context): Prober
   /** Leads hostPorts to Pods. */
   forwarder(config: KubeletConfig, context: Context): Forwarder
+  /** Undefined: the node runs no CSI drivers. */
+  csi?(config: KubeletConfig): CsiHost | undefined
   /** Makes keys for podCertificate volumes; absent: there are none of these. */
   readonly createPodKey?: CreatePodKey
   /** Absent: there are no static pods. */
@@ -65,6 +69,7 @@ const housekeepingMs = 5_000
 /** A simulated runtime loses no events and has no files, and a cluster may have thousands of such nodes. */
 const simulatedPeriodMs = 60_000
 const evictionMs = 10_000
+const pluginsMs = 1_000
 const staticPodsMs = 2_000
 
 export const kubeletActor: Behaviour<KubeletProtocol, KubeletConfig, KubeletPorts> = {
@@ -79,7 +84,7 @@ export const kubeletActor: Behaviour<KubeletProtocol, KubeletConfig, KubeletPort
       createPodKey: ports.createPodKey ?? noKeys,
     }
     return withServer({ context, config, transport, listen: ports.listen }, (bound) =>
-      begin(context, bound, transport, given, ports.forwarder(config, context), ports.readManifests),
+      begin(context, bound, transport, given, ports.forwarder(config, context), ports),
     )
   },
 }
@@ -90,7 +95,7 @@ function begin(
   transport: Transport,
   { createPodKey, ...given }: Pick<KubeletParts, 'runtime' | 'volumes' | 'prober'> & Required<Pick<KubeletPorts, 'createPodKey'>>,
   forwarder: Forwarder,
-  readManifests: ReadManifests | undefined,
+  { readManifests, csi: openCsiHost }: KubeletPorts,
 ): KubeletInstance {
   const { clock } = context
   const client = createClient({ transport, clock, userAgent: 'kubelet' })
@@ -114,6 +119,10 @@ function begin(
   const podInformer = createInformer<Pod>(context, client, pods, { select: { fieldSelector: `spec.nodeName=${config.node}` } })
   const pool = createAddressPool(range, reservedAddresses)
   const objects = createObjectCache(client, clock)
+  const tokens = createTokenSource(client, clock)
+  const csiHost = openCsiHost?.(config)
+  const csi =
+    csiHost && new CsiMounts({ context, config, client, objects, tokens, attachments, recorder, node: registration.node }, csiHost)
   const parts: KubeletParts = {
     context,
     config,
@@ -124,7 +133,8 @@ function begin(
     hostPorts: createHostPorts({ context, node: config.node, nodeIp, forwarder, prober: given.prober, recorder }),
     objects,
     attachments,
-    tokens: createTokenSource(client, clock),
+    csi,
+    tokens,
     certificates: createPodCertificates({ context, client, objects, recorder, node: registration.node, createKey: createPodKey }),
     addresses: { ...pool, ...(mutated(config.mutants, 'addresses-forgotten') ? { take: () => {} } : {}) },
     judgeResize: async (state) => manager?.admitResize(state),
@@ -168,11 +178,15 @@ function begin(
     if (config.staticPodPath) repeat(context, 'static pods', staticPodsMs, syncStaticPods)
     repeat(context, 'housekeeping', isSimulated ? simulatedPeriodMs : housekeepingMs, async () => {
       await removeOrphans(parts, await relist(), (uid) => Boolean(manager?.workers.has(uid) || staticPods?.has(uid)))
-      attachments.reconstruct(workers().map(({ state }) => state))
+      if (!csi || csi.isRecovered()) attachments.reconstruct(workers().map(({ state }) => state))
     })
     repeat(context, 'volumes', isSimulated ? simulatedPeriodMs : volumeRefreshMs, async () => {
       for (const worker of workers()) await worker.refreshVolumes()
     })
+    if (csi) {
+      repeat(context, 'CSI drivers', pluginsMs, () => csi.plugins.synchronize())
+      repeat(context, 'CSI volumes', volumeRefreshMs, () => csi.refresh())
+    }
     if (given.runtime.diskUsage || config.evictionHard) repeat(context, 'eviction', evictionMs, () => eviction.synchronize(workers()))
   })
 
@@ -226,14 +240,16 @@ function begin(
 
 /** Removes the sandboxes and directories of pods that this node no longer has. */
 async function removeOrphans(
-  { runtime, volumes, config }: KubeletParts,
+  { runtime, volumes, csi, config }: KubeletParts,
   found: RuntimeState,
   isKnown: (uid: string) => boolean,
 ): Promise<void> {
   for (const sandbox of found.sandboxes) if (!isKnown(sandbox.config.uid)) await runtime.removeSandbox(sandbox.id)
+  csi?.removeOrphans(isKnown)
+  const isInUse = (uid: string) => isKnown(uid) || csi?.holds(uid)
   for (const parent of [`${config.directory}/pods`, `${config.directory}/logs`])
     for (const name of await volumes.list(parent))
-      if (!isKnown(name.slice(name.lastIndexOf('_') + 1))) await volumes.remove(`${parent}/${name}`)
+      if (!isInUse(name.slice(name.lastIndexOf('_') + 1))) await volumes.remove(`${parent}/${name}`)
 }
 
 /** Runs a task now and after each pause, until the actor ends. */

@@ -7,6 +7,7 @@ import type { AddressPool } from '../network/ipam.js'
 import type { Runtime, RuntimeInfo } from '../runtime/runtime.js'
 import type { Attachments } from './attachments.js'
 import type { KubeletConfig } from './config.js'
+import type { CsiMounts } from './csi/mounts.js'
 import type { HostPorts } from './host-ports.js'
 import type { ObjectCache } from './object-cache.js'
 import type { PodCertificates } from './pod-certificates.js'
@@ -22,6 +23,8 @@ export interface KubeletParts {
   readonly runtime: Runtime
   readonly volumes: Volumes
   readonly attachments: Attachments
+  /** Present on nodes that can run CSI drivers. */
+  readonly csi: CsiMounts | undefined
   readonly prober: Prober
   readonly recorder: EventRecorder
   readonly objects: ObjectCache

@@ -7,6 +7,7 @@ import { clusterTrustBundles, configMaps, endpoints, persistentVolumeClaims, per
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
 import { runsContainers } from './config.js'
 import { containerConfig } from './container-config.js'
+import { inKubeletDirectory } from './csi/host.js'
 import { ConfigError, type EnvironmentSources } from './environment.js'
 import { ensureImage } from './image-pull.js'
 import { refuseFailedPod } from './injected-faults.js'
@@ -67,6 +68,7 @@ function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: 
       return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { 'ca.crt': '' } }
     },
     secret: (name) => parts.objects.get(secrets, namespace, name, arrivedAt),
+    hostPath: (path) => (parts.csi ? inKubeletDirectory(parts.config.directory, path) : path),
     claim: (name) => parts.objects.get(persistentVolumeClaims, namespace, name, arrivedAt),
     persistentVolume: (name) => parts.objects.get(persistentVolumes, '', name),
     attached: (volume) => parts.attachments.acquire(state, volume),
@@ -76,7 +78,7 @@ function sourcesOf(parts: KubeletParts, state: PodState, { places, arrivedAt }: 
     },
     podCertificate: (place, projection) => parts.certificates.credentials(pod, place, projection),
     // Nothing could read a simulated pod's token, and signing one is a large part of the pod's cost.
-    token: async (request) => (parts.config.runtime === 'sim' ? '' : parts.tokens.token(pod, request)),
+    token: async (request) => (parts.config.runtime === 'sim' ? '' : (await parts.tokens.issue(pod, request)).token),
   }
 }
 
@@ -92,7 +94,9 @@ export async function setUpVolumes(
   const failures: string[] = []
   for (const volume of volumes) {
     try {
-      ground.places.set(volume.name, await placeVolume(parts, state, ground, volume, await volumeContent(volume, sources)))
+      const content = await volumeContent(volume, sources)
+      const byDriver = content.type === 'csi' ? await parts.csi?.setUp(state, volume, content.persistent) : undefined
+      ground.places.set(volume.name, byDriver ?? (await placeVolume(parts, state, ground, volume, content)))
     } catch (error) {
       failures.push(`MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`)
     }
@@ -126,7 +130,7 @@ async function placeVolume(
       'VolumeMediumNotSupported',
       `Volume "${name}" is on disk: the container runtime of this node has no medium "Memory"`,
     )
-  return { hostPath, inMemory, managed: true }
+  return { hostPath, mounted: inMemory, managed: true }
 }
 
 type StartAction = Extract<PodAction, { type: 'start-container' }>
@@ -326,6 +330,7 @@ export async function cleanUp(parts: KubeletParts, state: PodState, ground: PodG
   if (state.sandboxId) await parts.runtime.stopSandbox(state.sandboxId)
   if (state.ip && ground.holdsAddress && !state.pod.spec?.hostNetwork) parts.addresses.release(state.ip)
   ground.holdsAddress = false
+  if (parts.csi) await parts.csi.tearDown(state)
   await parts.volumes.remove(podDirectory(parts, state))
   parts.attachments.release(state.pod.metadata.uid ?? '')
   parts.tokens.forget(state.pod.metadata.uid ?? '')

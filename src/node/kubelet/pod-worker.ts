@@ -119,8 +119,9 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
           async () => {
             const refusal = await devicesRefusal(parts.client, state.pod, parts.config.gatesOn)
             if (refusal !== undefined) return { type: 'devices-refused', message: refusal }
-            // What was in memory went with the runtime that the last sandbox was lost with.
-            if ([...ground.places.values()].some(({ inMemory }) => inMemory)) await setUpVolumes(parts, state, ground)
+            // Mounts may have been lost together with the last sandbox.
+            const isRepeated = action.attempt > 0 || state.sandboxRetryAt > 0
+            if (isRepeated && [...ground.places.values()].some(({ mounted }) => mounted)) await setUpVolumes(parts, state, ground)
             return { type: 'sandbox-ready', ...(await runSandbox(parts, state, action.attempt)) }
           },
           (message) => ({ type: 'sandbox-failed', message }),

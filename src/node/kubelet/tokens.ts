@@ -8,8 +8,13 @@ import type { Pod } from '../../api/types/core-v1.js'
 import type { Clock } from '../../base/clock.js'
 import type { Client } from '../../client/client.js'
 
+interface IssuedToken {
+  readonly token: string
+  readonly expirationTimestamp: string | undefined
+}
+
 export interface TokenSource {
-  token(pod: Pod, request: { readonly audience: string | undefined; readonly expirationSeconds: number }): Promise<string>
+  issue(pod: Pod, request: { readonly audience: string | undefined; readonly expirationSeconds: number }): Promise<IssuedToken>
   /** Forgets the tokens of a pod. */
   forget(uid: string): void
 }
@@ -17,14 +22,14 @@ export interface TokenSource {
 const maxAgeMs = 24 * 3_600_000
 
 export function createTokenSource(client: Client, clock: Clock): TokenSource {
-  const tokens = new Map<string, { token: string; renewAt: number }>()
+  const tokens = new Map<string, { issued: IssuedToken; renewAt: number }>()
   return {
-    async token(pod, { audience, expirationSeconds }) {
+    async issue(pod, { audience, expirationSeconds }) {
       const { name, namespace = '', uid = '' } = pod.metadata
       const account = pod.spec?.serviceAccountName || 'default'
       const key = `${uid}/${audience ?? ''}/${expirationSeconds}`
       const known = tokens.get(key)
-      if (known && clock.now() < known.renewAt) return known.token
+      if (known && clock.now() < known.renewAt) return known.issued
       const body = {
         apiVersion: 'authentication.k8s.io/v1',
         kind: 'TokenRequest',
@@ -40,11 +45,11 @@ export function createTokenSource(client: Client, clock: Clock): TokenSource {
       })) as {
         status?: { token?: string; expirationTimestamp?: string }
       }
-      const token = answer.status?.token ?? ''
+      const issued = { token: answer.status?.token ?? '', expirationTimestamp: answer.status?.expirationTimestamp }
       const now = clock.now()
       const expires = parseTime(answer.status?.expirationTimestamp ?? '') ?? now + expirationSeconds * 1000
-      tokens.set(key, { token, renewAt: Math.min(now + (expires - now) * 0.8, now + maxAgeMs) })
-      return token
+      tokens.set(key, { issued, renewAt: Math.min(now + (expires - now) * 0.8, now + maxAgeMs) })
+      return issued
     },
     forget(uid) {
       for (const key of tokens.keys()) if (key.startsWith(`${uid}/`)) tokens.delete(key)

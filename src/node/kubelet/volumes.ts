@@ -53,6 +53,8 @@ export type VolumeContent =
     }
   /** A volume type without a driver. Only simulated nodes can set it up. */
   | { readonly type: 'unsupported'; readonly message: string }
+  /** Without `persistent`, an inline volume. */
+  | { readonly type: 'csi'; readonly persistent?: PersistentVolume }
   | { readonly type: 'image'; readonly image: string; readonly pullPolicy: string | undefined }
 
 /** Where a container's runtime finds a volume. */
@@ -64,8 +66,8 @@ export interface VolumePlace {
   readonly readOnly?: boolean
   /** The pod's fsGroup applies to it. */
   readonly managed?: boolean
-  /** Only the runtime sees what is in it. */
-  readonly inMemory?: boolean
+  /** A mount, which can be lost together with the runtime. */
+  readonly mounted?: boolean
   readonly image?: { readonly name: string; readonly pullPolicy: string | undefined }
 }
 
@@ -91,6 +93,8 @@ export interface VolumeSources {
   readonly allocatable: Readonly<Record<string, string>>
   configMap(name: string): Promise<ConfigMap | undefined>
   secret(name: string): Promise<Secret | undefined>
+  /** Where this node has the file that a hostPath volume names. */
+  hostPath(path: string): string
   claim(name: string): Promise<PersistentVolumeClaim | undefined>
   persistentVolume(name: string): Promise<PersistentVolume | undefined>
   /** Waits until the volume is attached to this node, and returns the attacher's metadata. */
@@ -108,7 +112,7 @@ const encoder = new TextEncoder()
 export async function volumeContent(volume: Volume, sources: VolumeSources): Promise<VolumeContent> {
   const group = sources.pod.spec?.securityContext?.fsGroup
   const fsGroup = group === undefined ? {} : { fsGroup: group }
-  if (volume.hostPath) return { type: 'host', path: volume.hostPath.path, hostType: volume.hostPath.type ?? '' }
+  if (volume.hostPath) return { type: 'host', path: sources.hostPath(volume.hostPath.path), hostType: volume.hostPath.type ?? '' }
   if (volume.configMap)
     return {
       type: 'files',
@@ -129,6 +133,7 @@ export async function volumeContent(volume: Volume, sources: VolumeSources): Pro
       files: downwardFiles(volume.downwardAPI.items ?? [], volume.downwardAPI.defaultMode ?? 0o644, sources),
     }
   if (volume.projected) return { type: 'files', ...fsGroup, files: await projectedFiles(volume, sources) }
+  if (volume.csi) return { type: 'csi' }
   if (volume.image) return { type: 'image', image: volume.image.reference ?? '', pullPolicy: volume.image.pullPolicy }
   if (volume.persistentVolumeClaim) return claimContent(volume.persistentVolumeClaim.claimName, sources)
   if (volume.ephemeral) return claimContent(`${sources.pod.metadata.name}-${volume.name}`, sources)
@@ -163,6 +168,7 @@ async function claimContent(name: string, sources: VolumeSources): Promise<Volum
     const { devicePath = '' } = await sources.attached(volume.spec.csi)
     return { type: 'host', path: devicePath, hostType: 'Directory', managed: true, readOnly: volume.spec.csi.readOnly === true }
   }
+  if (volume.spec?.csi) return { type: 'csi', persistent: volume }
   const path = volume.spec?.hostPath?.path ?? volume.spec?.local?.path
   if (path === undefined) return { type: 'unsupported', message: `this node has no driver for persistent volume "${volumeName}"` }
   if (volume.spec?.volumeMode === 'Block') return { type: 'host', path, hostType: 'BlockDevice' }

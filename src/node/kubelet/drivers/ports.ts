@@ -8,7 +8,9 @@ import { createUserspaceForwarder } from '../../network/drivers/userspace.js'
 import { createSimulatedForwarder } from '../../network/forwarder.js'
 import { openRuntime } from '../../runtime/drivers/catalog.js'
 import type { KubeletPorts } from '../actor.js'
+import { runsContainers } from '../config.js'
 import { createSimulatedProber, createSimulatedVolumes } from '../simulated.js'
+import { createCsiHost } from './csi-host.js'
 import { readManifests } from './manifests.js'
 import { withPortMap } from './mapped-runtime.js'
 import { withMounts } from './mounted-volumes.js'
@@ -30,6 +32,7 @@ export const kubeletPorts: KubeletPorts = {
     return createProber(runtime === 'oci' ? nodeDialer(networkSocketOf(socket), node) : loopbackDialer(portMap))
   },
   transport: nodeTransport,
+  csi: (config) => (runsContainers(config) ? createCsiHost(config.directory) : undefined),
   createPodKey,
   readManifests,
   listen: async (...parameters) => (await import('./listen.js')).listen(...parameters),

@@ -15,6 +15,8 @@ export function createFileVolumes(): Volumes {
       switch (content.type) {
         case 'unsupported':
           throw new Error(content.message)
+        case 'csi':
+          throw new Error('this node has no driver for volumes of type csi: CSI drivers need the oci or cri runtime')
         case 'host':
           if (content.managed && content.hostType === 'DirectoryOrCreate') await makeRoot(content.path, 0o777)
           else await prepareHostPath(content.path, content.hostType)

@@ -2,14 +2,7 @@
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js'
 import protobuf from 'protobufjs/light.js'
 import { CodedError } from '../../../base/errors.js'
-import type { MessageTable, Received, Sent, ServiceTable } from './message-table.js'
-
-/** Rejects with a CodedError whose code is the gRPC status name, such as 'NotFound'. A timeout of Infinity sets no deadline. */
-export type Call<S extends ServiceTable> = <M extends keyof S['methods'] & string>(
-  method: M,
-  request: Sent<S['methods'][M][0]>,
-  timeoutMs?: number,
-) => Promise<Received<S['methods'][M][1]>>
+import type { Call, MessageTable, Received, Sent, ServiceTable } from '../message-table.js'
 
 /** Upstream's kubelet uses this for both CRI and CSI. */
 export const requestTimeoutMs = 120_000
@@ -56,6 +49,8 @@ export const decoderOf =
     typeOf(table).toObject(typeOf(table).decode(bytes), { defaults: true, longs: Number }) as Received<T>
 
 function codedError({ code, details }: ServiceError): CodedError {
+  // grpc-js reports a connection that ends during a call as an internal error.
+  if (details.startsWith('Received RST_STREAM')) return new CodedError('Unavailable', details)
   const name = (status[code] ?? 'UNKNOWN').toLowerCase().replace(/(?:^|_)(.)/g, (_, first: string) => first.toUpperCase())
   return new CodedError(name, details)
 }

@@ -1,8 +1,8 @@
 /** One node's connection to a CRI runtime, with gRPC failures translated to the Runtime port's errors. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, codeOf, messageOf } from '../../../../base/errors.js'
-import { type Call, GrpcChannel } from '../grpc.js'
-import type { ServiceTable } from '../message-table.js'
+import type { Call, ServiceTable } from '../../message-table.js'
+import { GrpcChannel } from '../grpc.js'
 import { imageService, runtimeService } from './messages.js'
 
 export interface CriOptions {
@@ -63,9 +63,8 @@ function translate(error: unknown, socket: string): unknown {
   const down = (cause: string) => new CodedError('RuntimeDown', `Cannot reach the container runtime at unix://${socket}: ${cause}`)
   if (codeOf(error) === 'Unimplemented' && message.includes('unknown service'))
     return down('it does not serve CRI v1. For containerd, remove "cri" from disabled_plugins in /etc/containerd/config.toml')
-  // grpc-js reports a connection that ends during a call as Cancelled or as a reset stream.
-  const isDown =
-    ['Unavailable', 'Cancelled'].includes(codeOf(error) ?? '') || /^Received RST_STREAM|server is not initialized yet/.test(message)
+  // grpc-js can report a connection that ends during a call as Cancelled.
+  const isDown = ['Unavailable', 'Cancelled'].includes(codeOf(error) ?? '') || message.includes('server is not initialized yet')
   return isDown ? down(/connect E[A-Z]+/.exec(message)?.[0] ?? message) : error
 }
 

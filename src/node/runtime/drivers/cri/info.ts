@@ -74,7 +74,7 @@ async function usesSystemd(cri: CriConnection, { containerd }: ContainerdConfig)
   }
 }
 
-export const commonFeatures: Omit<RuntimeFeatures, 'appArmor' | 'recursiveReadOnlyMounts'> = {
+const commonFeatures: Omit<RuntimeFeatures, 'appArmor' | 'recursiveReadOnlyMounts'> = {
   images: true,
   users: true,
   capabilities: true,

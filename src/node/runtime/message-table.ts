@@ -41,3 +41,10 @@ export type Sent<T> = T extends keyof Scalars
           | undefined
       }
     : never
+
+/** Rejects with a CodedError whose code is the gRPC status name, such as 'NotFound'. A timeout of Infinity sets no deadline. */
+export type Call<S extends ServiceTable> = <M extends keyof S['methods'] & string>(
+  method: M,
+  request: Sent<S['methods'][M][0]>,
+  timeoutMs?: number,
+) => Promise<Received<S['methods'][M][1]>>

@@ -1,0 +1,64 @@
+/** The CsiHost port on unix sockets and files. gRPC is loaded when the first driver appears. */
+import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { CodedError, codeOf, messageOf } from '../../../base/errors.js'
+import type { Call, ServiceTable } from '../../runtime/message-table.js'
+import type { CsiHost } from '../csi/host.js'
+
+const directoryOptions = { recursive: true, mode: 0o750 }
+
+export function createCsiHost(directory: string): CsiHost {
+  const records = join(directory, 'csi')
+  for (const name of ['csi', 'pods', 'plugins', 'plugins_registry']) mkdirSync(join(directory, name), directoryOptions)
+  const files = readdirSync(records).filter((name) => name.endsWith('.json'))
+  return {
+    inherited: new Map(files.map((name) => [basename(name, '.json'), JSON.parse(readFileSync(join(records, name), 'utf8'))])),
+    sockets: () => findSockets(join(directory, 'plugins_registry')),
+    connect,
+    async save(key, record) {
+      const file = join(records, `${key}.json`)
+      if (!record) return rm(file, { force: true })
+      await writeFile(`${file}.new`, JSON.stringify(record), { flush: true })
+      await rename(`${file}.new`, file)
+      // A staging path whose mount is broken cannot be examined. Its driver must get the chance to repair it.
+      for (const path of [record.staging, record.target && dirname(record.target)])
+        if (path) await mkdir(join(directory, path), directoryOptions).catch(() => {})
+    },
+    async prune(path) {
+      for (const each of [path, dirname(path)]) await rmdir(join(directory, each)).catch(() => {})
+    },
+    sha256: (text) => createHash('sha256').update(text).digest('hex'),
+  }
+}
+
+async function findSockets(directory: string): ReturnType<CsiHost['sockets']> {
+  const found = (await readdir(directory)).map(async (name) => {
+    const path = join(directory, name)
+    const stats = name.startsWith('.') ? undefined : await lstat(path).catch(() => undefined)
+    if (stats?.isDirectory()) return findSockets(path).catch(() => [])
+    return stats?.isSocket() ? [{ path, id: `${path} ${stats.ino} ${stats.mtimeMs}` }] : []
+  })
+  return (await Promise.all(found)).flat()
+}
+
+/** Calls are rare and drivers restart, so each call has a connection of its own. */
+function connect<S extends ServiceTable>(socket: string, service: S): Call<S> {
+  return async (method, request, timeoutMs) => {
+    const { GrpcChannel } = await import('../../runtime/drivers/grpc.js')
+    // A socket's address holds only 107 bytes, which a path in the data directory can exceed.
+    const parent = await open(dirname(socket))
+    const alias = `/proc/self/fd/${parent.fd}/${basename(socket)}`
+    const channel = new GrpcChannel(alias)
+    try {
+      return await channel.service(service)(method, request, timeoutMs)
+    } catch (error) {
+      const code = codeOf(error) ?? 'Unknown'
+      throw new CodedError(code, `${method}: rpc error: code = ${code} desc = ${messageOf(error).replace(alias, () => socket)}`)
+    } finally {
+      channel.close()
+      await parent.close()
+    }
+  }
+}
