@@ -25,6 +25,7 @@ const benchmarks = [
   'dashboard',
   'oci',
   'ingress',
+  'cri',
 ]
 const timeoutMs = 900_000
 

@@ -9,9 +9,9 @@ import { busyboxImage, missingContainerd, startContainerd } from '../support/con
 import { bridgeAddress, enterHostNetwork, startHost } from '../support/hosts.js'
 import { run, shellFor, startKubectl } from '../support/kubectl.js'
 import { noTool } from '../support/real-etcd.js'
+import { missingUpstream, startUpstreamKubelet } from '../support/upstream-kubelet.js'
 
 const upstream = process.env['TROUPE_UPSTREAM_BIN']
-const missingUpstream = !upstream && 'TROUPE_UPSTREAM_BIN is not set: micromamba install -c conda-forge kubernetes-server'
 await enterHostNetwork(missingContainerd || missingUpstream || noTool('etcd'))
 
 const cluster = await startCluster(t, { advertiseAddress: bridgeAddress })
@@ -96,28 +96,7 @@ async function checkLibrary(t, name) {
 
 await t.test('an upstream kubelet joins with a bootstrap token and runs a pod', async (t) => {
   await startContainerd(upstreamHost, { podCidr: '10.250.0.0/24' })
-  const bootstrap = JSON.parse(cluster.kubeconfig)
-  bootstrap.users[0].user = { token }
-  const config = {
-    apiVersion: 'kubelet.config.k8s.io/v1beta1',
-    kind: 'KubeletConfiguration',
-    authentication: { x509: { clientCAFile: `${pki}/ca.crt` } },
-    volumePluginDir: '/var/lib/kubelet/volume-plugins',
-    failSwapOn: false,
-    failCgroupV1: false,
-    cgroupsPerQOS: false,
-    enforceNodeAllocatable: [],
-    localStorageCapacityIsolation: false,
-    evictionHard: { 'memory.available': '1Mi' },
-  }
-  const kubelet = upstreamHost.spawn([
-    `${upstream}/kubelet`,
-    ...flags({
-      config: writeJson(upstreamHost, 'config', config),
-      'bootstrap-kubeconfig': writeJson(upstreamHost, 'bootstrap', bootstrap),
-      kubeconfig: '/var/lib/kubelet/kubeconfig',
-    }),
-  ])
+  const kubelet = startUpstreamKubelet(upstreamHost, cluster, token)
   await whileRunning(kubelet, runPod('upstream'))
   t.match(await kubectl.ok('get csr'), /system:bootstrap:.*Approved,Issued/)
   await checkKubectl(t, cluster.kubeconfigPath, 'upstream')

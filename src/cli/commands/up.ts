@@ -22,7 +22,8 @@ import { runtimeBanner } from '../runtime-banner.js'
 export interface UpOptions extends ComponentWords, AddonFlags {
   readonly name: string
   readonly nodes: number
-  readonly runtime: NonNullable<ClusterOptions['runtime']>
+  readonly runtime: NonNullable<ClusterOptions['runtime']> | 'cri'
+  readonly containerRuntimeEndpoint?: string
   readonly port: number
   readonly advertiseAddress?: string
   readonly sharedThreads?: readonly string[]
@@ -75,6 +76,8 @@ export async function up(given: UpOptions, command: readonly string[]): Promise<
     throw new CodedError('InvalidOption', 'Cannot start a cluster: --restore needs a data directory to restore to')
   if (options.restore !== undefined && options.store !== undefined)
     throw new CodedError('InvalidOption', 'Cannot start a cluster: --restore works only with the built-in store, not with --store')
+  if (options.containerRuntimeEndpoint !== undefined && options.runtime !== 'cri')
+    throw new CodedError('InvalidOption', 'Cannot start a cluster: --container-runtime-endpoint needs --runtime cri')
   if (command.length > 0) return runCommand(options, command)
   const running = await find(options.name)
   if (running) {
@@ -109,7 +112,7 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
     name: options.name,
     ...(options.isGiven?.('nodes') === false ? {} : { nodes: options.nodes }),
     ...(options.advertiseAddress === undefined ? {} : { advertiseAddress: options.advertiseAddress }),
-    runtime: options.runtime,
+    runtime: options.runtime === 'cri' ? 'auto' : options.runtime,
     port: options.port,
     ...(options.apiservers === undefined ? {} : { apiServers: options.apiservers }),
     ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort }),
@@ -171,7 +174,9 @@ function backupOptions({ backupDir, backupInterval, backupKeep }: UpOptions): Pi
 async function start(options: UpOptions, fresh: boolean): Promise<{ cluster: Cluster; stopped: Promise<number> }> {
   const view = createProgressView(process.stderr, options.quiet === true)
   const { signal, stopped } = onInterrupt()
-  const cluster = await createCluster({ ...(await clusterOptions(options, fresh)), signal }, (progress) => view.show(progress))
+  const create =
+    options.runtime === 'cri' ? (await import('../cri-cluster.js')).criClusterFactory(options.containerRuntimeEndpoint) : createCluster
+  const cluster = await create({ ...(await clusterOptions(options, fresh)), signal }, (progress) => view.show(progress))
   view.end(`Cluster "${options.name}" is up`)
   return { cluster, stopped }
 }

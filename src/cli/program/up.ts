@@ -4,8 +4,8 @@ import { collected, duration, integer, listed, type Run } from './arguments.js'
 
 /** Checked while parsing, so that a typing error is reported before --restore writes anything. */
 function runtimes(text: string): string {
-  if (text === 'auto' || text.split(',').every((name) => ['oci', 'process', 'sim'].includes(name.trim()))) return text
-  throw new InvalidArgumentError('Allowed choices are process, sim, auto, oci, or a list such as oci,process.')
+  if (text === 'auto' || text === 'cri' || text.split(',').every((name) => ['oci', 'process', 'sim'].includes(name.trim()))) return text
+  throw new InvalidArgumentError('Allowed choices are process, sim, auto, oci, cri, or a list such as oci,process.')
 }
 
 export function addUp(program: Command, run: Run): void {
@@ -16,10 +16,11 @@ export function addUp(program: Command, run: Run): void {
     .option('--nodes <n>', 'Number of nodes', integer, 3)
     .option(
       '--runtime <list>',
-      'Container runtime: oci, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci',
+      'Container runtime: oci, cri, process, sim, or a preference list such as oci,process; auto is process unless the data directory uses oci',
       runtimes,
       'auto',
     )
+    .option('--container-runtime-endpoint <url>', 'CRI socket for --runtime cri (default unix:///run/containerd/containerd.sock)')
     .option('--advertise-address <ip>', 'Listen on this address and let other hosts join; --nodes then defaults to 0')
     .option('--port <port>', 'API server port; 0 reuses the previous port or picks a free one', integer, 0)
     .option('--apiservers <n>', 'Number of API servers, on consecutive ports from --port (default: 1)', integer)
