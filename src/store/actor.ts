@@ -100,7 +100,8 @@ export const storeActor: Behaviour<StoreProtocol, StoreReplicaConfig, StorePorts
         await etcd?.close()
         await replica.close()
       },
-      inspect: () => ({ ...replica.status(), ...replica.raftDetails(), watchers: replica.watches.watchers }),
+      // The simulator observes Raft through its probe, and `troupe step` prints all of this.
+      inspect: () => ({ ...replica.status(), ...(!ports.probe && replica.raftDetails()), watchers: replica.watches.watchers }),
     }
   },
 }

@@ -36,6 +36,8 @@ async function whilePodsChange(cluster, work) {
   const names = (await cluster.client.list('pods')).map(({ metadata }) => metadata.name)
   let isDone = false
   const result = work().finally(() => (isDone = true))
+  // Reported by the caller, after the loop.
+  result.catch(() => {})
   for (let i = 0; !isDone; i++)
     await Promise.all([cluster.client.patch(`pod/${names[i % pods]}`, { metadata: { labels: { round: String(i) } } }), pause(20)])
   return result

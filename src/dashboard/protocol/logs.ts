@@ -2,7 +2,7 @@ import type { LogQuery, LogSearchResult } from '../../addons/logs/protocol.js'
 
 export interface LogsApi {
   calls: {
-    /** `withinMs` limits the age of lines, by the cluster's clock. */
+    /** `withinMs` limits the age of lines; 0 is no limit. */
     search: { params: { query: LogQuery; withinMs: number }; result: LogSearchResult }
   }
   streams: Record<never, never>

@@ -68,8 +68,10 @@ const metrics: readonly Metric[] = [
   { title: 'Mailbox', color: 'warn', top: 10, read: ({ mailbox }) => mailbox, format: count },
 ]
 
-function Metrics({ actor: { name, state } }: Props) {
-  const { data: samples = [] } = actorsApi.useCall('samples', { name }, { everyMs: 1_000 })
+function Metrics({ actor: { name, state, sample } }: Props) {
+  const { data: history = [] } = actorsApi.useCall('samples', { name }, { everyMs: 1_000 })
+  // The plots end with the values that the tree shows.
+  const samples = sample ? [...history.filter(({ at }) => at < sample.at), sample] : history
   if (state === 'dormant' && samples.every(({ load }) => load === null))
     return <Empty title="Dormant">This actor has no thread until it has work.</Empty>
   return (

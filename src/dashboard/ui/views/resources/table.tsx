@@ -4,9 +4,10 @@ import { Card, Empty, Loaded, Notice } from '../../components/basics.js'
 import { Filter } from '../../components/filter.js'
 import { List } from '../../components/list.js'
 import { summary } from '../../lib/cluster.js'
-import { age, count, matcher, plural } from '../../lib/format.js'
+import { age, count, plural } from '../../lib/format.js'
 import { setParams, useRoute } from '../../lib/router.js'
 import { useStore } from '../../lib/store.js'
+import { arrange } from './arrange.js'
 import { objectKey, statusTone, type Table, useTable } from './model.js'
 
 interface Field {
@@ -18,8 +19,6 @@ interface Field {
 
 /** The columns of `-o wide` that are shown while no object is open. */
 const wideColumns = ['IP', 'Node']
-
-const { compare } = new Intl.Collator('en', { numeric: true })
 
 export function ObjectTable({ type, kind, namespace }: { type: string; kind: Kind | undefined; namespace: string }) {
   const { q, sort = '' } = useRoute().params
@@ -76,17 +75,6 @@ function fieldsOf({ columns, rows }: Table, withNamespace: boolean): Field[] {
         field('Namespace', (row) => row.namespace),
       )
     : fields
-}
-
-/** `sort` is a column's name, with a leading minus for descending order. */
-function arrange(rows: Row[], fields: readonly Field[], filter: string | undefined, sort: string): Row[] {
-  const matches = matcher(filter)
-  const kept = filter ? rows.filter((row) => matches(`${row.namespace} ${row.cells.join(' ')}`)) : rows
-  const field = fields.find(({ name }) => name === sort.replace(/^-/, ''))
-  const order = (a: string, b: string) => (a === b ? 0 : compare(a, b))
-  const byField = (a: Row, b: Row) => (!field ? 0 : field.name === 'Age' ? b.createdAt - a.createdAt : order(field.text(a), field.text(b)))
-  const direction = sort.startsWith('-') ? -1 : 1
-  return kept.sort((a, b) => direction * byField(a, b) || order(a.namespace, b.namespace) || order(a.name, b.name))
 }
 
 function Rows({ fields: all, rows }: { fields: readonly Field[]; rows: readonly Row[] }) {
