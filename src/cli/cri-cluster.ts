@@ -15,7 +15,7 @@ async function createCriCluster(
   onProgress: Parameters<typeof createCluster>[1],
 ): Promise<Cluster> {
   const invalid = (cause: string) => new CodedError('InvalidOption', `Cannot start a cluster: --runtime cri ${cause}`)
-  const { advertiseAddress, dataDir, signal, onLog } = options
+  const { advertiseAddress, dataDir, signal, onLog, startTimeoutMs } = options
   if (!advertiseAddress || advertiseAddress.startsWith('127.'))
     throw invalid("needs --advertise-address with one of this host's addresses, because its pods cannot reach an API server on loopback")
   if (nodes !== 1) throw invalid('runs one node per host. Add more with "troupe join"')
@@ -28,6 +28,7 @@ async function createCriCluster(
       ...(dataDir && { dataDir: `${cluster.dataDir}.node` }),
       ...(containerRuntimeEndpoint && { containerRuntimeEndpoint }),
       ...(kubelet && { kubelet }),
+      ...(startTimeoutMs && { timeoutMs: startTimeoutMs }),
       ...(signal && { signal }),
       ...(onLog && { onLog }),
     })

@@ -150,6 +150,12 @@ t.test('volumes', async (t) => {
   t.equal(await output('cat /i/seed; touch /i/x 2>&1', { mounts: [image] }), 'seed\ntouch: /i/x: Read-only file system')
 })
 
+if (identity !== 'root')
+  t.test("a rootless container can mount the host's /dev", async (t) => {
+    const mounts = [{ hostPath: '/dev', containerPath: '/dev', readOnly: false }]
+    t.has(await run('test -c /dev/null', { mounts, security: { privileged: true } }), { code: 0 })
+  })
+
 t.test('mount propagation', async (t) => {
   const shared = volume()
   const reader = await start('until cat /v/m/f 2>/dev/null; do sleep 0.1; done', {

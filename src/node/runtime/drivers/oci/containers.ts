@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../../../base/errors.js'
 import type { ImageStore } from '../../../../images/types.js'
 import type { PodNetwork } from '../../../network/drivers/pod-network.js'
@@ -115,8 +115,13 @@ export class OciContainers extends ContainerTable<OciEntry, OciSandbox> {
     const binds: Mount[] = [
       ...(readOnly ? image.config.volumes.map((path, index) => bundle.writableDirectory(rootfs, path, index)) : []),
       ...sandbox.pause.mounts.map((mount) => ({ ...mount, readOnly: readOnly && mount.containerPath.startsWith('/etc/') })),
-      { hostPath: createMessageFile(entry), containerPath: config.terminationMessagePath, readOnly: false },
     ]
+    // CSI drivers mount the host's /dev, where only root can create the mount point of /dev/termination-log.
+    const inHostDev = config.mounts.some(
+      (mount) => resolve(mount.hostPath) === '/dev' && resolve(mount.containerPath) === dirname(config.terminationMessagePath),
+    )
+    if (!(host.rootless && inHostDev))
+      binds.push({ hostPath: createMessageFile(entry), containerPath: config.terminationMessagePath, readOnly: false })
     for (const mount of config.mounts) binds.push(await bundle.prepareVolume(mount, sandbox.ownedVolumes))
     const mounting = await bundle.prepareRoot(rootfs)
     const group = (sandbox.group ?? host.groups)?.make(entry.id.slice(0, 24), config)
