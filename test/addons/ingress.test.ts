@@ -108,6 +108,11 @@ t.test('headers, bodies, streams and retries', async (t) => {
   const [stream] = await once(http.get(`http://127.0.0.1:${ports[0].port}/events`, { headers: { host: 'app.test' } }), 'response')
   stream.destroy()
   await once((await arrived)[1], 'close')
+  const next = once(servers.a, 'request')
+  const [cut] = await once(http.get(`http://127.0.0.1:${ports[0].port}/events`, { headers: { host: 'app.test' } }), 'response')
+  const [{ socket }] = await next
+  socket.destroy()
+  await t.rejects(text(cut), { code: 'ECONNRESET' }, 'a response that the backend cut off does not look complete')
 })
 
 t.test('TLS by SNI, with missing, broken and renewed Secrets', async (t) => {
@@ -141,6 +146,32 @@ t.test('ingress-nginx annotations', async (t) => {
   t.has(await get('http://secure/x?q'), { status: 308, headers: { location: `https://secure:${httpsPort}/x?q` } })
   t.equal((await get('https://secure/x')).body, 'secure /x')
   t.match(await eventOf(cluster, 'rewrite', 'UnsupportedAnnotation'), /: nginx.ingress.kubernetes.io\/enable-cors$/)
+})
+
+t.test('access control that cannot be enforced closes its paths, although a wider rule matches them', async (t) => {
+  const closed = {
+    basic: nginx({ 'auth-type': 'basic', 'auth-secret': 'users' }),
+    mtls: nginx({ 'auth-tls-secret': 'default/ca' }),
+    denylist: nginx({ 'denylist-source-range': '127.0.0.1' }),
+    snippet: nginx({ 'configuration-snippet': 'deny all;' }),
+    typo: nginx({ 'allowlist-source-range': '10.0.0.0/88' }),
+    mistake: nginx({ 'allowlist-source-range': '10.0.0.0/8', 'ssl-redirect': 'yes' }),
+    traefik: { 'traefik.ingress.kubernetes.io/router.middlewares': 'default-login@kubernetescrd' },
+    alb: { 'alb.ingress.kubernetes.io/inbound-cidrs': '10.0.0.0/8' },
+  }
+  const at = (name, annotations) => ingress(name, { rules: [rule('app.test', path(`/${name}`, 'b'))] }, annotations)
+  await cluster.apply(Object.entries(closed).map((entry) => at(...entry)))
+  await create(
+    at('office', nginx({ 'allowlist-source-range': '10.0.0.0/8' })),
+    at('open', nginx({ 'enable-global-auth': 'false', 'auth-url': '', 'configuration-snippet': 'add_header X-Frame-Options deny;' })),
+  )
+  await expect(t, Object.fromEntries(Object.keys(closed).map((name) => [`app.test/${name}/x`, 503])))
+  await expect(t, { 'app.test/%62asic': 503, 'app.test//office': 403, 'app.test/office%2Fx': 403, 'app.test/x%2F..%2Foffice': 403 })
+  await expect(t, { 'app.test/open/%zz': 'b /open/%zz', 'app.test/': 'a /' })
+  t.match(await eventOf(cluster, 'basic', 'AccessControlNotEnforced'), /auth-secret, .*auth-type/)
+  await cluster.client.patch('ingress/basic', { metadata: { annotations: null } })
+  await addressOf(cluster, 'ingress/basic')
+  await expect(t, { 'app.test/basic': 'b /basic' })
 })
 
 t.test('WebSocket', async (t) => {

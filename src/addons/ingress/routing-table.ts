@@ -3,7 +3,7 @@ import { type Regex, regexOf } from '../../api/regex.js'
 import type { HTTPIngressPath, Ingress, IngressBackend } from '../../api/types/networking-v1.js'
 import { messageOf } from '../../base/errors.js'
 import { keyOf } from '../../client/resources.js'
-import { type Annotations, parseAnnotations } from './annotations.js'
+import { type Annotations, accessControlOf, closedAnnotations, parseAnnotations } from './annotations.js'
 import type { KeyPair } from './server.js'
 
 export interface Backend {
@@ -50,7 +50,7 @@ function matches({ type, path, regex }: Route, requested: string): boolean {
 export class RoutingTable {
   /** By namespace/name of the Ingress. */
   readonly problems = new Map<string, Notice[]>()
-  /** Ingresses that are left out altogether. */
+  /** Ingresses that reach no backend, and so get no address. */
   readonly rejected = new Set<string>()
   readonly #routes = new Map<string, Route[]>()
   /** A host without a usable Secret has an entry without a value. */
@@ -86,9 +86,9 @@ export class RoutingTable {
 
   #add(ingress: Ingress): void {
     const { rules = [], defaultBackend } = ingress.spec ?? {}
-    this.rejected.add(keyOf(ingress))
-    const annotations = parseAnnotations(ingress)
-    this.rejected.delete(keyOf(ingress))
+    const annotations = this.#annotations(ingress)
+    if (!annotations || annotations.isClosed) this.rejected.add(keyOf(ingress))
+    if (!annotations) return
     if (annotations.ignored.length > 0)
       this.#warn(ingress, 'UnsupportedAnnotation', `These annotations have no effect: ${annotations.ignored.join(', ')}`)
     const targetOf = (backend: IngressBackend) => ({ ingress: keyOf(ingress), annotations, backend: this.#backend(ingress, backend) })
@@ -100,6 +100,16 @@ export class RoutingTable {
     const hosts = rules.length > 0 ? [...new Set(rules.map(({ host = '' }) => host))] : ['']
     this.#addCertificates(ingress, hosts)
     if (defaultBackend) for (const host of hosts) this.#addRoute(ingress, host, { type: 'default', path: '', ...targetOf(defaultBackend) })
+  }
+
+  /** A protected Ingress keeps its routes even if it is invalid. Otherwise a wider rule could serve its paths to everyone. */
+  #annotations(ingress: Ingress): Annotations | undefined {
+    const parsed = this.#attempt(ingress, 'InvalidIngress', () => parseAnnotations(ingress))
+    const unenforced = accessControlOf(ingress).filter((key) => !parsed || parsed.ignored.includes(key))
+    if (unenforced.length === 0) return parsed
+    const remedy = parsed ? 'Remove these annotations, or use another ingress controller' : 'Correct the invalid annotation'
+    this.#warn(ingress, 'AccessControlNotEnforced', `Cannot enforce ${unenforced.join(', ')}, so all requests get 503. ${remedy}`)
+    return closedAnnotations(ingress)
   }
 
   #backend(ingress: Ingress, { service, resource }: IngressBackend): Backend {
