@@ -5,9 +5,9 @@ import { createCluster } from '../../src/index.js'
 import { eventOf } from '../support/events.js'
 
 const driver = 'disk.cloud.troupe.dev'
-const cluster = await createCluster({ nodes: 2, runtime: 'sim' })
+let cluster = await createCluster({ nodes: 2, runtime: 'sim' })
 t.teardown(() => cluster.stop())
-const { client } = cluster
+let { client } = cluster
 
 const attachment = (volume, node) => `volumeattachment/csi-${createHash('sha256').update(`${volume}${driver}${node}`).digest('hex')}`
 const attachedNodes = async (volume) =>
@@ -87,19 +87,36 @@ t.test('ReadWriteMany attaches to every node, and attachRequired: false to none'
   t.same([(await attachedNodes('many')).length, await attachedNodes('nfs')], [2, []])
 })
 
+/** Leaves a volume in use on a stopped node, without a pod. */
+async function strand(name) {
+  await cluster.nodes.start('node-1')
+  await createVolume(name)
+  await run(name, name, 'node-1')
+  await cluster.nodes.stop('node-1')
+  await client.delete(`pod/${name}`, { gracePeriodSeconds: 0 })
+}
+
 const forces = {
   timeout: () => cluster.clock.advance('2m'),
   taint: () => client.patch('node/node-1', { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } }),
 }
 for (const [name, force] of Object.entries(forces))
   t.test(`a volume in use on a dead node stays attached until the ${name} forces it off`, async (t) => {
-    await cluster.nodes.start('node-1')
-    await createVolume(name)
-    await run(name, name, 'node-1')
-    await cluster.nodes.stop('node-1')
-    await client.delete(`pod/${name}`, { gracePeriodSeconds: 0 })
+    await strand(name)
     await cluster.clock.advance('5m')
     t.same(await attachedNodes(name), ['node-1'])
     await force()
     await cluster.waitFor(attachment(name, 'node-1'), 'deleted')
   })
+
+t.test('with --disable-force-detach-on-timeout, only the taint forces a volume off', async (t) => {
+  await cluster.stop()
+  const kubeControllerManager = { 'disable-force-detach-on-timeout': true }
+  cluster = await createCluster({ nodes: 1, replicas: 1, runtime: 'sim', kubeControllerManager })
+  client = cluster.client
+  await strand('kept')
+  for (let i = 0; i < 3; i++) await cluster.clock.advance('5m')
+  t.same(await attachedNodes('kept'), ['node-1'])
+  await forces.taint()
+  await cluster.waitFor(attachment('kept', 'node-1'), 'deleted')
+})
