@@ -31,7 +31,7 @@ export function traceFormatOf(file: string): TraceFormat {
 }
 
 export async function saveTrace(file: string, trace: TraceFile): Promise<void> {
-  await writeText(file, await renderTrace(trace, { format: traceFormatOf(file) }))
+  await writeText(file, await renderTrace(trace, { format: traceFormatOf(file), output: file }))
 }
 
 export async function writeText(path: string, text: string): Promise<void> {
@@ -42,9 +42,10 @@ export async function writeText(path: string, text: string): Promise<void> {
   }
 }
 
+/** `output` is the file that the text is for. Without it, the text is for stdout. */
 export async function renderTrace(
   file: TraceFile,
-  { format, lines }: { readonly format: TraceFormat; readonly lines?: number },
+  { format, lines, output }: { readonly format: TraceFormat; readonly lines?: number; readonly output?: string },
   other?: TraceFile,
 ): Promise<string> {
   const run = () => readRun(file.header, file.records)
@@ -60,6 +61,6 @@ export async function renderTrace(
     case 'mermaid':
       return formatMermaid(run(), lines === undefined ? {} : { linesMax: lines })
     case 'columns':
-      return formatColumns(run(), { width: process.stdout.columns ?? 200, colour: process.stdout.isTTY === true })
+      return formatColumns(run(), { width: process.stdout.columns ?? 200, colour: output === undefined && process.stdout.isTTY === true })
   }
 }
