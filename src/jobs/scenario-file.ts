@@ -1,6 +1,7 @@
 /** A user's scenario from a module of theirs: loaded once in each thread that plays it. */
 import { resolve } from 'node:path'
 import { CodedError } from '../base/errors.js'
+import { rejectionScope } from '../kernel/thread/platform.js'
 import { ownScenario } from '../sim/own-scenario.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
 import { exportedSystem } from '../user-actors/definition.js'
@@ -23,7 +24,7 @@ export function loadScenario(file: string): Promise<Scenario> {
 async function load(file: string): Promise<Scenario> {
   const exports = await importUserModule(file)
   const system = exportedSystem(exports)
-  if (system) return systemScenario(system)
+  if (system) return systemScenario(system, rejectionScope)
   const exported = exports['scenario'] ?? exports['default'] ?? ('play' in exports ? { ...exports } : undefined)
   if (exported === undefined) {
     const names = Object.keys(exports).join(', ') || 'nothing'

@@ -13,6 +13,12 @@ export interface StorageFile {
   write(json: string): void
 }
 
+/** Runs the user's code, so that its unhandled rejections can be attributed to it. */
+type Enter = <T>(run: () => T) => T
+
+/** The port that sends unhandled rejections to `handle`, for code that shares a thread. */
+export type RejectionScope = (signal: AbortSignal, handle: (error: unknown) => void) => Enter
+
 /** Throws a plain error, so that a misspelled name is not mistaken for an actor that is down. */
 export function checkName(name: string, names: readonly string[]): void {
   if (!names.includes(name)) throw new Error(`Unknown actor "${name}"; the actors are: ${names.join(', ')}`)
@@ -58,10 +64,10 @@ function createStorage(file: StorageFile, signal: AbortSignal): StableStorage {
   }
 }
 
-function createActorContext(context: Context, names: readonly string[], file: StorageFile): ActorContext {
+function createActorContext(context: Context, names: readonly string[], file: StorageFile, enter: Enter): ActorContext {
   const timer = (kind: 'after' | 'every', minMs: number) => (ms: number, run: () => unknown) => {
     check(`${kind}(): ms`, ms, atLeast(minMs))
-    return context.clock[kind](ms, () => context.spawn('timer', async () => void (await run())))
+    return context.clock[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
   }
   return {
     ...createEnvironment(context, names),
@@ -72,7 +78,7 @@ function createActorContext(context: Context, names: readonly string[], file: St
     every: timer('every', 1),
     monitor(name, listener) {
       checkName(name, names)
-      return context.monitor(name, ({ type }) => context.spawn('monitor', async () => void (await listener(type))))
+      return context.monitor(name, ({ type }) => context.spawn('monitor', async () => void (await enter(() => listener(type)))))
     },
     stop: () => context.finish?.(),
   }
@@ -87,14 +93,13 @@ export async function startWorker(
   context: Context,
   workers: ReadonlyMap<string, WorkerDefinition>,
   file: StorageFile,
+  enter: Enter = (run) => run(),
 ): Promise<Instance<Protocol>> {
   const { name } = context.self
   const definition = workers.get(name)
   if (!definition) throw new Error(`The module did not define "${name}" when this thread loaded it`)
-  const handlers = await definition.actor(
-    createActorContext(context, [...workers.keys()], file),
-    structuredClone(definition.config) as never,
-  )
+  const actorContext = createActorContext(context, [...workers.keys()], file, enter)
+  const handlers = await enter(() => definition.actor(actorContext, structuredClone(definition.config) as never))
   check(`The return value of actor "${name}"`, handlers, [
     'an object of message handlers',
     (value) => typeof value === 'object' && value !== null,
@@ -105,7 +110,7 @@ export async function startWorker(
     // Not async: a handler that throws at once must crash the actor before it takes its next message.
     const handle = (message: never, { from }: Received): unknown => {
       try {
-        const result = handler.call(handlers, message, from.name)
+        const result = enter(() => handler.call(handlers, message, from.name))
         return result instanceof Promise ? result.catch(rethrow) : result
       } catch (error) {
         return rethrow(error)

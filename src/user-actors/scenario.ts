@@ -1,5 +1,5 @@
 /** Starts a system's tree and runs its scenario. The same code drives threads and the simulator. */
-import { sleep } from '../base/clock.js'
+import { type Clock, sleep, type Timer } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { createRandom } from '../base/random.js'
 import type { Behaviour } from '../kernel/behaviour.js'
@@ -8,7 +8,7 @@ import type { ActorFault, MessageFault } from '../kernel/faults.js'
 import type { FaultHost } from '../kernel/host.js'
 import type { NoProtocol } from '../kernel/protocol.js'
 import type { Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
-import { checkName, createEnvironment } from './behaviour.js'
+import { checkName, createEnvironment, type RejectionScope } from './behaviour.js'
 import { atLeast, callable, check, checkOptions, type Launch, role, scenarioName, supervisorSpec, workersOf } from './definition.js'
 import type { Heal, Names, System, SystemDefinition } from './types.js'
 
@@ -18,6 +18,7 @@ export interface ScenarioHost {
   /** A running supervisor, below which the system's tree is started. */
   readonly supervisor: Supervisor
   readonly faults: FaultHost
+  readonly rejectionScope: RejectionScope
   join(name: string, behaviour: Behaviour<NoProtocol, undefined, undefined>): Promise<void>
   recordFault(actor: string, detail: string): void
 }
@@ -39,7 +40,12 @@ export async function runScenario(definition: SystemDefinition, host: ScenarioHo
     await supervisor.startChild(supervisor.tree().name, { ...supervisorSpec('root', definition.root, host.launch), onGiveUp: 'degrade' })
     checkRoot(supervisor)
     await sleep(context.clock, announceMs)
-    const value = await definition.scenario(createSystem(context, [...workersOf(definition).keys()], host))
+    const system = createSystem(context, [...workersOf(definition).keys()], host)
+    const value = await new Promise((resolve, reject) => {
+      const fail = (cause: unknown) => reject(new Error(`Unhandled rejection in the scenario: ${messageOf(cause)}`, { cause }))
+      const enter = host.rejectionScope(context.signal, fail)
+      enter(async () => definition.scenario(system)).then(resolve, reject)
+    })
     checkRoot(supervisor)
     return value
   } catch (error) {
@@ -86,7 +92,8 @@ async function until({ clock }: Context, what: string, holds: () => unknown, opt
   for (let pollMs = 10; ; pollMs = Math.min(pollMsMax, pollMs * 2)) {
     let cause = ''
     try {
-      if (await holds()) return
+      // The last poll begins at the deadline, and still needs time for its calls.
+      if (await within(clock, Math.max(pollMsMax, deadline - clock.monotonic()), holds())) return
     } catch (error) {
       cause = `: ${messageOf(error)}`
     }
@@ -94,6 +101,14 @@ async function until({ clock }: Context, what: string, holds: () => unknown, opt
     if (leftMs < 1) throw new CodedError('DeadlineExceeded', `Timed out after ${timeoutMs} ms waiting until ${what}${cause}`)
     await sleep(clock, Math.min(pollMs, leftMs))
   }
+}
+
+function within(clock: Clock, ms: number, result: unknown): Promise<unknown> {
+  let timer: Timer
+  const expired = new Promise((_, reject) => {
+    timer = clock.after(ms, () => reject(new Error('the check did not return')))
+  })
+  return Promise.race([result, expired]).finally(() => timer.cancel())
 }
 
 function createFaults(names: readonly string[], faults: FaultHost): Pick<System, 'pause' | 'partition' | 'delay' | 'drop' | 'duplicate'> {

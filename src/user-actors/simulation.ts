@@ -1,17 +1,19 @@
 /** A user's system as a scenario of the simulator, with no cluster in it. */
+import type { Context } from '../kernel/context.js'
 import { type OwnActor, ownActorEntry } from '../sim/own-actor.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
-import { type StorageFile, startWorker } from './behaviour.js'
+import { type RejectionScope, type StorageFile, startWorker } from './behaviour.js'
 import { presentationOf, role, workersOf } from './definition.js'
 import { runScenario } from './scenario.js'
 import type { SystemDefinition } from './types.js'
 
-export function systemScenario(definition: SystemDefinition, onValue?: (value: unknown) => void): Scenario {
+export function systemScenario(definition: SystemDefinition, rejectionScope: RejectionScope, onValue?: (value: unknown) => void): Scenario {
   const workers = workersOf(definition)
   const ownActor = (name: string): OwnActor => {
     let stored: string | undefined
     const file: StorageFile = { read: () => stored, write: (json) => void (stored = json) }
-    return { name, startedByScenario: true, behaviour: { role, init: (context) => startWorker(context, workers, file) } }
+    const init = (context: Context) => startWorker(context, workers, file, rejectionScope(context.signal, context.crash))
+    return { name, startedByScenario: true, behaviour: { role, init } }
   }
   return {
     name: definition.title ?? 'actors',
@@ -27,7 +29,10 @@ export function systemScenario(definition: SystemDefinition, onValue?: (value: u
         return definition.scenario(system)
       }
       const launch = { entry: ownActorEntry, config: undefined }
-      const value = await runScenario({ ...definition, scenario }, { seed, launch, supervisor, faults: stage.faults, join, recordFault })
+      const value = await runScenario(
+        { ...definition, scenario },
+        { seed, launch, supervisor, faults: stage.faults, join, recordFault, rejectionScope },
+      )
       onValue?.(value)
     },
   }

@@ -40,6 +40,25 @@ t.test('the exercises end as described', { timeout }, async (t) => {
   t.notMatch(stdout, 'Blocked')
 })
 
+t.test("the commands survive an actor's unhandled rejection, and a program does not survive its own", { timeout }, async (t) => {
+  writeFileSync(
+    join(dir, 'careless.mjs'),
+    `import { defineSystem, supervisor, worker } from 'troupe/actors'
+    export default defineSystem({
+      root: supervisor({ a: worker(() => ({ go() { Promise.reject(new Error('forgotten')) } })) }),
+      async scenario({ actor, sleep, log }) { log.info('begin'); actor('a').cast('go'); await sleep(100) },
+    })`,
+  )
+  await sh('troupe sim --scenario-file careless.mjs --seeds 3')
+  t.match((await sh("echo 'run-to crash' | troupe step --scenario-file careless.mjs")).stdout, 'forgotten')
+  writeFileSync(
+    join(dir, 'own.mjs'),
+    `import { simulate } from 'troupe/actors'
+    new Promise((onLog) => simulate('careless.mjs', { onLog })).then(() => { throw new Error('its own') })`,
+  )
+  t.match((await sh('node own.mjs', 1)).stderr, 'Error: its own')
+})
+
 t.test('a system can be CommonJS', { timeout }, async (t) => {
   writeFileSync(
     join(dir, 'system.cjs'),

@@ -22,6 +22,7 @@ function node(context, config) {
     refuse: () => Promise.reject(new CodedError('Refused', 'no')),
     fail: () => Promise.reject(new Error('a bug')),
     failLater: () => void context.after(1, () => Promise.reject(new Error('a bug in a timer'))),
+    forget: () => void actor('a').call('refuse'),
     stop: () => context.stop(),
   }
 }
@@ -66,6 +67,11 @@ async function supervision(system) {
   assert.deepEqual([await a.call('get'), await a.call('take'), await b.call('get')], [[1], [], undefined])
   system.actor('left').cast('fail')
   await reaches('right', 2)
+  await system
+    .actor('right')
+    .call('forget')
+    .catch(() => {})
+  await reaches('left', 3)
   b.cast('failLater')
   await reaches('b', 2)
   await a.call('watch', 'b')

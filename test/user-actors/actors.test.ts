@@ -23,7 +23,7 @@ t.test('the same system passes on threads and in the simulator', { timeout }, as
     t.equal(header.title, 'Tour')
     t.same(
       records.filter(({ kind }) => kind === 'crashed').map(({ actor }) => actor),
-      ['a', 'left', 'b'],
+      ['a', 'left', 'right', 'b'],
     )
     t.same(
       ordered.records.filter(({ kind }, i) => kind === 'received' && ordered.partner[i] < 0),
@@ -59,6 +59,40 @@ t.test('a failed run names its cause', async (t) => {
     [systemOf(idle, (system) => system.kill('a').then(() => system.sleep(10)), { maxRestarts: 0 }), /root supervisor gave up/],
   ])
     t.match(await simulate(system), { ok: false, message })
+})
+
+t.test('an unhandled rejection stays within its actor or scenario', async (t) => {
+  const forget = () => void Promise.reject(new Error('forgotten'))
+  const wait = (system) => system.sleep(10)
+  const systems = [
+    systemOf(() => forget() ?? {}, wait, { maxRestarts: 0 }),
+    systemOf(({ after }) => after(1, forget) && {}, wait, { maxRestarts: 0 }),
+    systemOf(idle, (system) => forget() ?? wait(system)),
+    systemOf(idle, wait),
+  ]
+  t.match(await Promise.all(systems.map((system) => simulate(system))), [
+    { ok: false, message: /a crashed: .*forgotten/ },
+    { ok: false, message: /a crashed: .*forgotten/ },
+    { ok: false, message: /^Unhandled rejection in the scenario: forgotten$/ },
+    { ok: true },
+  ])
+  await new Promise(setImmediate)
+  t.equal(process.listenerCount('unhandledRejection'), 0)
+})
+
+t.test('until() times out while its check is blocked', async (t) => {
+  const scenario = (system) => system.until('it returns', () => new Promise(() => {}), { timeoutMs: 700 })
+  t.match(await simulate(systemOf(idle, scenario)), { message: /Timed out after 700 ms waiting until it returns/ })
+})
+
+t.test('a text trace that is saved from a terminal has no colour codes', async (t) => {
+  const trace = join(t.testdir(), 'run.txt')
+  t.intercept(process.stdout, 'isTTY', { value: true })
+  await simulate(
+    systemOf(idle, (system) => system.kill('a')),
+    { trace },
+  )
+  t.notOk(readFileSync(trace, 'utf8').includes('\x1b'))
 })
 
 t.test('a retry loop waits out the restart delay', async (t) => {

@@ -8,7 +8,7 @@ import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
-import { nextTurn } from '../../kernel/thread/platform.js'
+import { nextTurn, rejectionScope } from '../../kernel/thread/platform.js'
 import type { TraceHeader, TraceRecord } from '../../trace/event.js'
 import { createTraceRecorder } from '../../trace/recorder.js'
 import { callable, check, checkOptions, isSystem, presentationOf, type Rule, text } from '../definition.js'
@@ -141,7 +141,7 @@ export async function simulate(system: SystemDefinition | string | URL, options:
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   let value: unknown
-  const scenario = systemScenario(definition, (returned) => void (value = returned))
+  const scenario = systemScenario(definition, rejectionScope, (returned) => void (value = returned))
   const { ok, message, hash } = await playRun(
     { seed, strategy, schedule },
     { turn: nextTurn, scenario, onLog, signal, ...(trace ? { trace: trace.recorder } : {}) },

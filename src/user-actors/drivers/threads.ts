@@ -7,7 +7,7 @@ import type { LogRecord } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
 import { createSupervisor } from '../../kernel/supervision/supervisor.js'
 import { createThreadHost } from '../../kernel/thread/host.js'
-import { createSystemClock } from '../../kernel/thread/platform.js'
+import { createSystemClock, rejectionScope } from '../../kernel/thread/platform.js'
 import type { TraceRecorder } from '../../trace/recorder.js'
 import { scenarioName, supervisor as supervisorOf, supervisorSpec } from '../definition.js'
 import { runScenario } from '../scenario.js'
@@ -55,6 +55,7 @@ export async function runThreads(
         launch,
         supervisor,
         faults: host,
+        rejectionScope,
         join: async (name, behaviour) => void (guest = await host.join(name, behaviour)),
         recordFault: (actor, detail) => mark('fault', actor, detail),
       }).then(resolve, reject)
