@@ -26,6 +26,8 @@ export interface ClusterMonitor {
   fault(id: string, phase: 'begin' | 'end'): void
   /** Ignores a violation that is caused on purpose. `object` has the form `Pod default/web-0`. */
   expect(invariant: string, object: string): void
+  /** Catches up with the store. Every later write other than a heartbeat violates QuietMeansNoWrites. */
+  declareIdle(): Promise<void>
   stop(): void
 }
 
@@ -66,13 +68,13 @@ class LiveMonitor implements ClusterMonitor {
     this.#store = store
     this.#clock = clock
     this.#began = clock.monotonic()
-    this.#observe(snapshot)
+    this.#observe(snapshot, true)
     this.preexisting = this.#problems()
     // A snapshot is no history: what the checkers make of its order means nothing.
     this.#expected = new Set(this.#monitor.violations.map(keyOf))
     this.#excused = new Map(this.preexisting.map((problem) => [keyOf(problem), 0]))
     this.#readyAtStart = readyPodCounts(this.#monitor.world)
-    const stateRules = ['PodIpUnique', 'GenerationCountsSpec']
+    const stateRules = ['PodIpUnique', 'GenerationCountsSpec', 'JobCompletesOnce']
     this.preexisting = [...this.preexisting, ...this.#monitor.violations.filter(({ invariant }) => stateRules.includes(invariant))]
     const signal = AbortSignal.any([clusterStopped, this.#stopped.signal])
     Promise.all([this.#watch(signal), this.#tick(signal)]).catch((error: unknown) => {
@@ -104,6 +106,11 @@ class LiveMonitor implements ClusterMonitor {
     this.#expected.add(keyOf({ invariant, objects: [object] }))
   }
 
+  async declareIdle(): Promise<void> {
+    await this.#catchUp()
+    this.#monitor.observe({ type: 'QUIET', timeMs: this.#now() })
+  }
+
   stop(): void {
     this.#stopped.abort()
   }
@@ -118,7 +125,7 @@ class LiveMonitor implements ClusterMonitor {
     return all.filter(({ invariant }) => invariant !== 'StatusMatchesPods' && invariant !== 'EndpointsOnlyReady')
   }
 
-  #observe(changes: WatchItem): void {
+  #observe(changes: WatchItem, isInitial = false): void {
     for (const { type, item } of changes.events) {
       if (type === 'delete') this.#keys.delete(item.key)
       else this.#keys.add(item.key)
@@ -126,7 +133,7 @@ class LiveMonitor implements ClusterMonitor {
     }
     // The plan's own client writes in a loop by design.
     for (const event of registryEvents(changes, this.#now()))
-      if (!event.object.metadata.labels?.[workloadLabel]) this.#monitor.observe(event)
+      if (!event.object.metadata.labels?.[workloadLabel]) this.#monitor.observe({ ...event, isInitial })
     this.#revision = changes.revision
   }
 

@@ -212,7 +212,7 @@ export class Run implements RunControl, OperatorListener {
   #checkInvariants(initial: readonly KubeObject[]): void {
     const monitor = createMonitor()
     const inOrder = initial.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
-    for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: this.#began })
+    for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: this.#began, isInitial: true })
     // Hunt itself releases the leases of a killed operator.
     const events = this.testbed.observer.events.filter(({ object }) => object.kind !== 'Lease')
     for (const { invariant, objects, message } of [...events.flatMap((event) => monitor.observe(event)), ...monitor.finish()])

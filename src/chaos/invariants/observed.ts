@@ -8,6 +8,8 @@ export interface ObjectEvent {
   readonly object: KubeObject
   /** When it was seen, in milliseconds of the run's clock. Never falls from event to event. */
   readonly timeMs: number
+  /** The object existed before monitoring began, so its earlier changes are unknown. */
+  readonly isInitial?: boolean
 }
 
 /** All that a monitor is told. */

@@ -14,8 +14,8 @@ export const leaseHolder: Invariant = {
     /** When its holder was last seen to renew, by the observer's clock: holders' clocks may be wrong. */
     const renewedMs = new Map<string, number>()
     return {
-      observe({ type, object, previous, timeMs }) {
-        if (groupKindOf(object) !== 'coordination.k8s.io/Lease') return undefined
+      observe({ type, object, previous, timeMs, isInitial }) {
+        if (isInitial || groupKindOf(object) !== 'coordination.k8s.io/Lease') return undefined
         const uid = uidOf(object)
         const last = renewedMs.get(uid)
         const [{ spec }, before] = [object as unknown as Lease, (previous as unknown as Lease | undefined)?.spec]
@@ -30,7 +30,8 @@ export const leaseHolder: Invariant = {
         const [transitions = 0, hadTransitions = 0] = [spec?.leaseTransitions, before.leaseTransitions]
         if (transitions < hadTransitions) found.push(`leaseTransitions decreased from ${hadTransitions} to ${transitions}`)
         if (holder !== '' && had !== '' && holder !== had) {
-          const agoMs = timeMs - (last ?? timeMs)
+          // For a renewal before monitoring began, the holders' own timestamps are the only evidence.
+          const agoMs = last === undefined ? Date.parse(spec?.renewTime ?? '') - Date.parse(before.renewTime ?? '') : timeMs - last
           const neededMs = (before.leaseDurationSeconds ?? 0) * 1000 - leaseToleranceMs
           if (agoMs < neededMs) found.push(`acquired by ${holder} ${agoMs} ms after ${had} renewed it for ${before.leaseDurationSeconds} s`)
           if (before.leaseTransitions !== undefined && transitions === hadTransitions)

@@ -1,6 +1,6 @@
 /**
  * Pods that the scheduler puts on a node fit: judged at each binding, because later the node itself may shrink. Pods that were made
- * with a node's name never met the scheduler and are not counted.
+ * with a node's name never met the scheduler and are not counted. Pods that a kubelet had started before monitoring began are.
  */
 import { Quantity } from '../../../api/meta/quantity.js'
 import type { Container, Node, Pod } from '../../../api/types/core-v1.js'
@@ -15,26 +15,30 @@ export const nodeCapacity: Invariant = {
   begin() {
     const bound = new Set<string>()
     return {
-      observe({ object, previous }, world) {
+      observe({ object, previous, isInitial }, world) {
         if (groupKindOf(object) !== 'Pod') return undefined
         const pod = object as Pod
         const node = pod.spec?.nodeName
+        if (isInitial && pod.status?.startTime) bound.add(uidOf(object))
         if (!node || !previous || (previous as Pod).spec?.nodeName) return undefined
         bound.add(uidOf(object))
-        return overcommitted(node, world, bound).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
+        return overcommitted(node, pod, world, bound).map((message) => ({ objects: [`Node ${node}`, describeObject(object)], message }))
       },
     }
   },
 }
 
-function overcommitted(node: string, world: World, bound: ReadonlySet<string>): string[] {
+/** Like the scheduler, it checks only the resources that the added pod requests. */
+function overcommitted(node: string, added: Pod, world: World, bound: ReadonlySet<string>): string[] {
   const allocatable = world.get<Node>('Node', undefined, node)?.status?.allocatable
   if (!allocatable) return []
   const pods = world.all<Pod>('Pod').filter((pod) => pod.spec?.nodeName === node && !isTerminal(pod) && bound.has(uidOf(pod)))
   const sums = new Map<string, Quantity>([['pods', Quantity.of(pods.length)]])
   for (const pod of pods)
     for (const [resource, amount] of podRequests(pod)) sums.set(resource, (sums.get(resource) ?? Quantity.zero).add(amount))
+  const requested = podRequests(added).set('pods', Quantity.of(1))
   return [...sums].flatMap(([resource, sum]) => {
+    if (!requested.get(resource)?.cmp(Quantity.zero)) return []
     const room = Quantity.tryParse(allocatable[resource]) ?? Quantity.zero
     return sum.cmp(room) > 0 ? [`${sum} of ${resource} requested by ${pods.length} pods, but only ${room} allocatable`] : []
   })
