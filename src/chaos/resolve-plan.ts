@@ -1,11 +1,12 @@
 /** The choices that a Chaos Mesh file leaves to the cluster: whether a name is a pod or an actor, and which actors a mode selects. */
 import type { Random } from '../base/random.js'
-import { matchesActor } from '../kernel/faults.js'
+import { nodes } from '../client/resources.js'
+import { matchesActor, matchesGlob } from '../kernel/faults.js'
 import { actorGlobs, type Fault } from './catalogue.js'
 import { ociFaultTypes } from './faults/pods.js'
 import type { Plan, Step } from './plan.js'
 import { refusePlan, show } from './plan-reader.js'
-import { clientOf } from './pods/inject.js'
+import { clientOf, nodeNames } from './pods/inject.js'
 import { matchingPods, sample } from './pods/selector.js'
 import type { Stage } from './stage.js'
 import type { StageActor } from './vocabulary.js'
@@ -13,13 +14,22 @@ import type { StageActor } from './vocabulary.js'
 /** Decided once for the whole run, so that an actor is not hit while the pod of the same name is being replaced. Throws 'InvalidPlan'. */
 export async function resolvePlan(stage: Stage, plan: Plan): Promise<Plan> {
   const steps = (await Promise.all(plan.steps.map((step) => resolveStep(stage, step)))).flat()
-  for (const { name, fault } of steps) checkRuntime(stage, fault, `step "${name}"`)
+  for (const { name, fault } of steps) if (stage.nodes) await checkNodes(stage, fault, `step "${name}"`)
   return { ...plan, steps }
 }
 
-export function checkRuntime({ nodes }: Stage, { type }: Fault, path: string): void {
-  if (nodes && nodes.runtime !== 'oci' && ociFaultTypes.includes(type))
-    refusePlan(path, `has type ${type}, which needs the oci runtime; this cluster uses ${nodes.runtime}`)
+/** Refuses a fault that the nodes of a live cluster cannot carry out. */
+export async function checkNodes(stage: Stage, fault: Fault, path: string): Promise<void> {
+  const runtime = stage.nodes?.runtime
+  if (runtime !== 'oci' && ociFaultTypes.includes(fault.type))
+    refusePlan(path, `has type ${fault.type}, which needs the oci runtime; this cluster uses ${runtime}`)
+  if (!('nodes' in fault)) return
+  const local = new Set(nodeNames(stage.actors()))
+  // A fault that names its nodes also works while the API server is down.
+  if (fault.nodes.every((name) => local.has(name))) return
+  for (const { metadata } of (await clientOf(stage).list(nodes)).items)
+    if (!local.has(metadata.name) && fault.nodes.some((glob) => matchesGlob(glob, metadata.name)))
+      refusePlan(path, `selects the node ${show(metadata.name)}, which has no kubelet in this cluster's process`)
 }
 
 async function resolveStep(stage: Stage, { ifPods, ...step }: Step): Promise<Step[]> {

@@ -15,7 +15,7 @@ import { parseFault } from '../chaos/parse-fault.js'
 import { parsePlan, parsePlanText } from '../chaos/parse-plan.js'
 import type { Plan } from '../chaos/plan.js'
 import type { FaultInput, PlanInput, Unchecked } from '../chaos/plan-input.js'
-import { checkRuntime } from '../chaos/resolve-plan.js'
+import { checkNodes } from '../chaos/resolve-plan.js'
 import { type ChaosController, installChaosKinds, startChaosController } from '../chaos/resources/controller.js'
 import { type HealedRecord, storedChaosIds } from '../chaos/resources/healed.js'
 import type { ChaosEvent, ChaosResult } from '../chaos/result.js'
@@ -183,7 +183,7 @@ export function createClusterChaos(
     },
     async inject(given) {
       const fault: Fault = parseFault(given)
-      checkRuntime(running(), fault, 'fault')
+      await checkNodes(running(), fault, 'fault')
       checkFault(fault, 'threads', running().actors())
       injections ??= new Injections(running(), random)
       const { id, actors } = await injections.add(fault)

@@ -30,6 +30,8 @@ const full = [
   'chaos/live',
   'chaos/verdict',
   'chaos/pods',
+  'chaos/process-nodes',
+  'chaos/invariants/live',
   'chaos/commands',
   'chaos/resources',
   'chaos/simulated',

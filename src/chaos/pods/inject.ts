@@ -71,7 +71,11 @@ async function podActions(stage: Stage, fault: PodFault, id: string, random: Ran
   const client = clientOf(stage)
   const isEligible = (pod: Pod): boolean =>
     fault.type === 'pod-kill' || (fault.type === 'pod-failure' ? Boolean(pod.spec?.nodeName) : hasRunningContainer(pod))
-  const select = async (target: PodTarget) => sample((await matchingPods(client, target.selector)).filter(isEligible), target, random)
+  const select = async (target: PodTarget) => {
+    const candidates = (await matchingPods(client, target.selector)).filter(isEligible)
+    if (fault.type !== 'pod-kill') requireLocalPods(stage, fault, candidates)
+    return sample(candidates, target, random)
+  }
   const selected = await select(fault)
   const each = (apply: (pod: Pod) => Promise<Undo | boolean>, among = selected): Action[] =>
     among.map((pod) => [keyOf(pod), () => apply(pod)])
@@ -101,6 +105,17 @@ async function podActions(stage: Stage, fault: PodFault, id: string, random: Ran
       return senders.flatMap(({ pod, peers }) => affect(() => ({ ...fault, type: 'traffic', peers }), [pod]))
     }
   }
+}
+
+/** Checked before sampling, so that the result does not depend on which pod the mode picks. */
+function requireLocalPods(stage: Stage, { type }: PodFault, candidates: readonly Pod[]): void {
+  const local = new Set(nodeNames(stage.actors()))
+  const remote = candidates.find(({ spec }) => !local.has(spec?.nodeName ?? ''))
+  if (remote)
+    throw new CodedError(
+      'InjectionFailed',
+      `Cannot inject ${type} into ${keyOf(remote)}: node "${remote.spec?.nodeName}" has no kubelet in this cluster's process. Use pod-kill, or narrow the selector`,
+    )
 }
 
 async function deletePod(
