@@ -18,6 +18,7 @@ t.test('what cannot be done is refused by name', async (t) => {
     ['PodChaos', { action: 'container-kill' }, /containerNames is missing/],
     ['NetworkChaos', { action: 'partition', externalTargets: ['a; flush ruleset'] }, /externalTargets contains/],
     ['NetworkChaos', { action: 'loss', loss: { loss: '5' }, direction: 'from' }, /direction is "from", which needs target/],
+    ['NetworkChaos', { action: 'delay', delay: { latency: '0ms', reorder: { reorder: '5' } } }, /reorder needs a latency above zero/],
     ['StressChaos', { stressors: { cpu: { workers: 1, options: ['--hdd 1'] } } }, /cpu.options is not supported/],
     ['DNSChaos', { action: 'error', patterns: ['*.test'] }, /patterns contains/],
     ['HTTPChaos', { ...http, tls: {} }, /tls is not supported/],
@@ -62,4 +63,5 @@ t.test('the rounds of a Schedule', async (t) => {
 t.test('netem arguments', async (t) => {
   const spec = { ...web, action: 'netem', delay: { latency: '90ms', jitter: '1ms', correlation: '25' }, loss: { loss: '2.5' } }
   t.equal(qdiscArguments(parsePlan(mesh('NetworkChaos', spec)).steps[0].fault).join(' '), 'netem delay 90000us 1000us 25% loss 2.5% 0%')
+  t.equal(qdiscArguments({ duplicate: { duplicate: 40, correlation: 25 } }).join(' '), 'netem loss 0% 0% duplicate 40% 25%')
 })

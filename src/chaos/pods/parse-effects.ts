@@ -29,6 +29,7 @@ export function parseDelay(reader: PlanReader): object {
   const time = (name: string) => reader.duration(name, { min: 0, max: 3_600_000 })
   const reorder = (name: string) => {
     const own = reader.object(name)
+    if (time('latency') === 0) refusePlan(own.path, 'needs a latency above zero')
     return { gap: own.integer('gap', { min: 0 }, 0), ...parseProbability(own, name) }
   }
   return { latency: time('latency'), ...reader.optional({ jitter: time, correlation: (name) => percent(reader, name), reorder }) }

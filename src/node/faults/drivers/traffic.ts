@@ -48,6 +48,8 @@ export async function shape(scope: FaultScope, effect: Traffic): Promise<void> {
   const tc = (...words: string[]) => runIn(scope.pod.namespace, ['tc', ...words])
   const addQdisc = (place: string[], qdisc: string[]) =>
     tc('qdisc', 'add', 'dev', 'eth0', ...place, ...qdisc).catch((error) => {
+      if (qdisc.includes('peakrate') && messageOf(error).includes('Invalid argument'))
+        throw new Error(`the kernel refused "${qdisc.join(' ')}": peakrate is in bits per second, and must be above rate`)
       if (!/qdisc (kind is unknown|not found)/i.test(messageOf(error))) throw error
       throw new Error(
         `the kernel lacks sch_${qdisc[0]} (try "sudo modprobe sch_${qdisc[0]}"). Partition, and loss without correlation, work without it`,
@@ -74,7 +76,10 @@ export function qdiscArguments({ bandwidth, delay, loss, duplicate, corrupt, rat
     ...(delay ? ['delay', micros(delay.latency), micros(delay.jitter), `${delay.correlation ?? 0}%`] : []),
     ...chance('reorder', delay?.reorder?.reorder, delay?.reorder?.correlation),
     ...(delay?.reorder?.reorder && delay.reorder.gap ? ['gap', String(delay.reorder.gap)] : []),
-    ...chance('loss', loss?.loss, loss?.correlation),
+    // Even when it is zero: tc drops the correlation of duplicate unless delay or loss has one.
+    'loss',
+    `${loss?.loss ?? 0}%`,
+    `${loss?.correlation ?? 0}%`,
     ...chance('duplicate', duplicate?.duplicate, duplicate?.correlation),
     ...chance('corrupt', corrupt?.corrupt, corrupt?.correlation),
     ...(rate ? ['rate', rate.rate] : []),
