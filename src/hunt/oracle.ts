@@ -66,10 +66,11 @@ export class Oracle {
               alike.map((group) => group.fields),
               found.fields,
             )
-        if (fields.length > 0) return [{ object: id, type: 'changed', fields }]
+        const changed: Difference[] = fields.length > 0 ? [{ object: id, type: 'changed', fields }] : []
         const deleted = found.count > 0 ? deletions(state, id) : 0
         const isRecreated = deleted > 0 && this.#runs.every((states) => deletions(states[stage] ?? state, id) < deleted)
-        return isRecreated ? [{ object: id, type: 'recreated', fields }] : []
+        // A new object can still differ in one run and have caught up in the next. Both must show the same symptom.
+        return isRecreated ? [{ object: id, type: 'recreated', fields: [] }, ...changed] : changed
       })
   }
 

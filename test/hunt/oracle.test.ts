@@ -46,3 +46,11 @@ for (const [title, reference, objects, expected, ignore = []] of cases) {
   const found = oracle.compare(0, { objects, deleted: [] }).map(({ type, fields }) => `${type} ${fields.map(({ path }) => path)}`)
   t.same(found, expected, title)
 }
+
+const ready = thing({ ready: true })
+const oracle = new Oracle([[{ objects: [ready], deleted: [] }]], createFieldReader([]))
+t.same(
+  oracle.compare(0, { objects: [thing({ ready: false })], deleted: [ready] }).map(({ type }) => type),
+  ['recreated', 'changed'],
+  'a recreated object that is not ready yet',
+)
