@@ -1,4 +1,6 @@
 /** Manifests and shorthands for the chaos tests. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 
 export const podSpec = { terminationGracePeriodSeconds: 1, containers: [{ name: 'app', image: 'nginx' }] }
 
@@ -33,4 +35,20 @@ export async function runWith(cluster, plan, action) {
   for await (const event of run) if (event.type === 'injected') break
   await action()
   return run.result
+}
+
+/** The run waits for its probe, and the probe for the action, so the action is inside the run on a machine of any speed. */
+export async function runAround(cluster, action, options = {}) {
+  let acted: Promise<unknown> | undefined
+  const server = createServer((_, response) => (acted ??= action()).then(() => response.end())).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const probe = {
+    name: 'plant',
+    phases: 'during',
+    timeout: '5m',
+    check: { type: 'http', url: `http://127.0.0.1:${server.address().port}` },
+  }
+  const steps = [{ fault: { type: 'slow', actors: 'scheduler', perMessageMs: 1 } }]
+  const plan = { name: 'p', duration: 1, settle: 1, steps, probes: [probe] }
+  return cluster.chaos.run(plan, { workload: false, mayIdle: true, ...options }).result.finally(() => server.close())
 }

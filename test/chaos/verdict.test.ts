@@ -3,7 +3,7 @@ import t from 'tap'
 import { compareEndStates } from '../../src/chaos/invariants/kubernetes/same-end-state.js'
 import { reportJunit } from '../../src/chaos/junit.js'
 import { startCluster, until } from '../support/cluster.js'
-import { pod, runWith, workload } from './support.js'
+import { pod, runAround, runWith, workload } from './support.js'
 
 const timeout = 300_000
 t.setTimeout(3 * timeout)
@@ -28,6 +28,18 @@ test('an outage lasts until the next acknowledged write', async (t) => {
   const refused = workload.writes.filter(({ outcome }) => outcome === 'refused')
   t.ok(workload.longestGapMs > (refused.at(-1).atMs - refused[0].atMs) / 2, `${workload.longestGapMs} ms in ${events.at(-1).atMs} ms`)
   t.same(verdict.reasons, [])
+})
+
+test('a lost write fails the run', async (t) => {
+  const lose = async () => {
+    // The writer creates its second object after the first was acknowledged.
+    const written = () => client.list('configmaps', { labelSelector: 'troupe.dev/chaos' })
+    await until('two writes', async () => (await written()).length > 1)
+    await client.delete(`configmap/${(await written())[0].metadata.name}`)
+  }
+  const { verdict } = await runAround(cluster, lose, { workload: { writers: 1 } })
+  t.equal(verdict.outcome, 'failed')
+  t.match(verdict.reasons.join('\n'), /^lost: chaos-\S+ contains nothing, but \S+ was acknowledged/m)
 })
 
 test('a step that acts fewer times than asked is reported', async (t) => {
@@ -81,6 +93,11 @@ test('a Deployment that reports pods it does not have is named', async (t) => {
     Promise.all(pods.map(({ metadata }) => client.delete(`pod/${metadata.name}`, { gracePeriodSeconds: 0 }))),
   )
   t.match(verdict, { outcome: 'failed', reasons: [/Deployment default\/web: status reports 4\/4 pods ready, but 0 exist/] })
+})
+
+test('an actor that stays down fails the run', async (t) => {
+  const { verdict } = await runAround(cluster, () => cluster.nodes.stop('node-1'))
+  t.match(verdict, { outcome: 'failed', reasons: [/^actors did not recover .*kubelet-node-1/] })
 })
 
 test('a kill reports whether anything was running', async (t) => {

@@ -2,14 +2,12 @@
  * Every Kubernetes invariant fails a live run. Real controllers build the objects before the run. The failures are planted in the
  * store, because the API server would refuse many of them.
  */
-import { once } from 'node:events'
-import { createServer } from 'node:http'
 import t from 'tap'
 import { kubernetesInvariants } from '../../../src/chaos/invariants/kubernetes/catalogue.js'
 import { internals } from '../../../src/cluster/cluster.js'
 import { createStoreClient } from '../../../src/store/client.js'
 import { startCluster, until } from '../../support/cluster.js'
-import { pod, podSpec, workload } from '../support.js'
+import { pod, podSpec, runAround, workload } from '../support.js'
 
 const timeout = 300_000
 t.setTimeout(2 * timeout)
@@ -77,17 +75,6 @@ const repeat = (times, action) => () => Promise.all(Array.from({ length: times }
 const takeOver = (name) => edit(`leases/default/${name}`, 'spec', { holderIdentity: 'b', renewTime: microTime() })
 const evicted = { conditions: [{ type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' }] }
 
-/** The run waits for its probe, and the probe for the action, so the action is inside the run on a machine of any speed. */
-async function runAround(action) {
-  let acted: Promise<unknown> | undefined
-  const server = createServer((_, response) => (acted ??= action()).then(() => response.end())).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const probe = { name: 'plant', phases: 'during', timeout, check: { type: 'http', url: `http://127.0.0.1:${server.address().port}` } }
-  const steps = [{ fault: { type: 'slow', actors: 'scheduler', perMessageMs: 1 } }]
-  const plan = { name: 'p', duration: 1, settle: 1, steps, probes: [probe] }
-  return cluster.chaos.run(plan, { workload: false, mayIdle: true }).result.finally(() => server.close())
-}
-
 const planted = [
   ['ObjectVersionsRise', edit('configmaps/default/held', 'metadata', { uid: 'other' }), 'uid changed'],
   ['GenerationCountsSpec', edit('deployments/default/web', 'spec', { minReadySeconds: 1 }), 'generation is still'],
@@ -117,7 +104,7 @@ t.same(
 
 for (const [name, action, message] of planted)
   t.test(name, { timeout }, async (t) => {
-    const { verdict, preexisting } = await runAround(action)
+    const { verdict, preexisting } = await runAround(cluster, action)
     t.same([verdict.outcome, preexisting], ['failed', []])
     t.match(verdict.reasons.join('\n'), new RegExp(`: ${name}: .*${message}`))
   })
@@ -136,17 +123,17 @@ t.test('QuietMeansNoWrites', { timeout }, async (t) => {
 })
 
 t.test('a Lease that expired before the run can be acquired', { timeout }, async (t) => {
-  const { verdict } = await runAround(takeOver('expired'))
+  const { verdict } = await runAround(cluster, takeOver('expired'))
   t.same([verdict.outcome, verdict.reasons], ['passed', []])
 })
 
 t.test('a node that was over capacity before the run can take a pod without requests', { timeout }, async (t) => {
   await edit('minions/node-1', 'status', { allocatable: { cpu: '1m', pods: '110' } })()
-  const { verdict } = await runAround(edit('pods/default/waiting', 'spec', { ...podSpec, nodeName: 'node-1' }))
+  const { verdict } = await runAround(cluster, edit('pods/default/waiting', 'spec', { ...podSpec, nodeName: 'node-1' }))
   t.same(verdict.reasons, [])
 })
 
 t.test('a Job that was wrong before the run is reported apart', { timeout }, async (t) => {
   await edit('jobs/default/sum', 'status', { succeeded: 2 })()
-  t.match(await runAround(async () => {}), { verdict: { outcome: 'passed' }, preexisting: [/^JobCompletesOnce/] })
+  t.match(await runAround(cluster, async () => {}), { verdict: { outcome: 'passed' }, preexisting: [/^JobCompletesOnce/] })
 })
