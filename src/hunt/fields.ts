@@ -20,6 +20,8 @@ const ignoredKinds = new Set([
 ])
 const bookkeeping =
   /^(apiVersion|kind|metadata\.(name|namespace|generateName|uid|creationTimestamp|managedFields))$|(resourceVersion|\.generation)$/i
+/** Go operators often build these from a map. Its order is random, but so biased that the fault-free runs often agree. */
+const unorderedLists = /\.(ports|env|volumes|volumeMounts)$/
 
 /** With `exact`, uids, times and whole conditions are kept. That suits comparing versions of an object within one run. */
 export function createFieldReader(ignore: readonly string[], { exact = false } = {}): FieldReader {
@@ -74,6 +76,7 @@ function flatten(object: KubeObject, ignored: readonly string[], exact: boolean)
 function entriesOf(value: object, path: string): [string, unknown][] {
   if (!Array.isArray(value)) return Object.entries(value)
   if (path === 'metadata.finalizers') return Object.entries(value.toSorted())
+  if (unorderedLists.test(path)) return Object.entries(value.toSorted((a, b) => String(a?.name).localeCompare(String(b?.name))))
   const isConditions = path.endsWith('.conditions') && value.every((item) => isRecord(item) && 'type' in item && 'status' in item)
   return isConditions ? value.map(({ type, status }) => [type, status]) : Object.entries(value)
 }

@@ -8,6 +8,7 @@ const thing = (status, name = 'a', metadata = {}) => ({
   metadata: { name, ...metadata },
   status,
 })
+const named = (...names) => names.map((name) => ({ name }))
 const conditions = (...pairs) => ({ conditions: pairs.map(([type, status, reason]) => ({ type, status, reason })) })
 
 // Title, the objects of fault-free run i, the objects with a fault, the expected differences, ignore rules.
@@ -27,6 +28,8 @@ const cases = [
     [thing(conditions(['B', 'False'], ['A', 'True', 'Old']))],
     [],
   ],
+  ['reordered ports', () => [thing({ ports: named('a', 'b') })], [thing({ ports: named('b', 'a') })], []],
+  ['a missing port', () => [thing({ ports: named('a', 'b') })], [thing({ ports: named('a') })], ['changed status.ports.1.name']],
   ['a wrong condition', () => [thing(conditions(['A', 'True']))], [thing(conditions(['A', 'False']))], ['changed status.conditions.A']],
   [
     'an outdated status',
