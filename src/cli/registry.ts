@@ -2,6 +2,7 @@
  * Which clusters of this user run, by name: one small file each, so that every other command finds the process that
  * runs it. A file whose process is gone counts for nothing.
  */
+import { isAlive, startOf } from '../cluster/drivers/process-identity.js'
 import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir, userInfo } from 'node:os'
@@ -47,7 +48,9 @@ const fileOf = (name: string) => join(stateDir(), `${name}.json`)
 
 export async function register(registration: Registration): Promise<void> {
   await mkdir(stateDir(), { recursive: true, mode: 0o700 })
-  await writeFile(fileOf(registration.name), `${JSON.stringify(registration)}\n`, { mode: 0o600 })
+  // After a reboot, the pid may be another process's.
+  const processStart = startOf(registration.pid)
+  await writeFile(fileOf(registration.name), `${JSON.stringify({ ...registration, processStart })}\n`, { mode: 0o600 })
 }
 
 export async function unregister(name: string): Promise<void> {
@@ -57,9 +60,10 @@ export async function unregister(name: string): Promise<void> {
 /** The cluster of this name, when its process lives. */
 export async function find(name: string): Promise<Registration | undefined> {
   try {
-    const registration = JSON.parse(await readFile(fileOf(name), 'utf8')) as Registration
+    const text = await readFile(fileOf(name), 'utf8')
+    const { processStart = '', ...registration } = JSON.parse(text) as Registration & { processStart?: string }
     process.kill(registration.pid, 0)
-    return registration
+    return isAlive(registration.pid, processStart) ? registration : undefined
   } catch {
     // No file, half a file, or no such process: there is no cluster to speak to.
     return undefined

@@ -136,7 +136,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['join', 'dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
-      '^src/(index|sim/(run|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|argument-files))[.]ts$',
+      '^src/(index|sim/(run|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|process-identity|argument-files))[.]ts$',
       '^src/federation/(protocol|drivers/members)[.]ts$',
       // Upstream's flags are taken apart where they are typed; the tables are the cluster's.
       '^src/cluster/arguments/(catalogue|config-file|parse)[.]ts$',
