@@ -2,12 +2,13 @@
  * Which clusters of this user run, by name: one small file each, so that every other command finds the process that
  * runs it. A file whose process is gone counts for nothing.
  */
-import { isAlive, startOf } from '../cluster/drivers/process-identity.js'
+
 import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
+import { isAlive, startOf } from '../cluster/drivers/process-identity.js'
 import type { ClusterRuntime } from '../index.js'
 
 export interface Registration {

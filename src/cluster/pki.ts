@@ -13,7 +13,7 @@ export interface Pki {
   readonly serviceAccountKey: string
 }
 
-/** The same as a cluster is started with. */
+/** With the certificates that flags replace. */
 export interface ClusterPki extends Pki {
   /** The CAs whose client certificates are users, when that is not caCertificate. */
   readonly clientCa?: string
@@ -23,16 +23,13 @@ export interface ClusterPki extends Pki {
 export interface EtcdAccess {
   /** URLs, one for each replica. */
   readonly endpoints: readonly string[]
-  /** Files in PEM: who vouches for the servers, and the client's certificate and key. */
+  /** PEM files: the CA that verifies the servers, and the client's certificate and key. */
   readonly ca: string
   readonly certificate: string
   readonly key: string
 }
 
-/**
- * The keys and certificates of etcd's API, under a CA of its own: whoever it vouches for may read and write all there is, which nobody whose
- * certificate the cluster's CA has signed may. All PEM.
- */
+/** All PEM. The etcd API has its own CA, because any of its clients can read and write everything. */
 export interface EtcdPki {
   readonly caCertificate: string
   readonly serverCertificate: string
@@ -41,7 +38,7 @@ export interface EtcdPki {
   readonly clientKey: string
 }
 
-/** By what extension servers know the API server, which tells them who asks: a CA for that alone, and its one certificate. All PEM. */
+/** The CA and client certificate with which the API server authenticates to extension servers. All PEM. */
 export interface FrontProxyPki {
   readonly caCertificate: string
   readonly certificate: string

@@ -9,7 +9,8 @@ import { report } from './report.js'
 await enterHostNetwork(noTool('etcd'))
 const plane = new ControlPlane(await Promise.all(['cp1', 'cp2', 'cp3'].map(startHost)))
 const options = { namespace: 'default', timeoutMs: 1000 }
-const write = (client) => until('a write', () => client.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'm' } }, options))
+const write = (client) =>
+  until('a write', () => client.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'm' } }, options))
 
 try {
   await plane.start()
@@ -20,13 +21,18 @@ try {
     await Promise.all([other, own].map(write))
     const recover = await inject(victim)
     const startedAt = performance.now()
-    const time = (what, done) => done.then(() => report({ bench: 'ha', what: `leader ${fault}: ${what}`, unit: 'ms' }, [performance.now() - startedAt]))
+    const time = (what, done) =>
+      done.then(() => report({ bench: 'ha', what: `leader ${fault}: ${what}`, unit: 'ms' }, [performance.now() - startedAt]))
     const reconciled = async () => {
       await until('a new leader', async () => (await plane.leader()) !== victim)
       await until('the deletion', () => other.delete(serviceAccounts, 'default', options))
       await until('a new ServiceAccount', () => other.get(serviceAccounts, 'default', options))
     }
-    await Promise.all([time('write through another host', write(other)), time('write by a client of that host', write(own)), time('controllers work', reconciled())])
+    await Promise.all([
+      time('write through another host', write(other)),
+      time('write by a client of that host', write(own)),
+      time('controllers work', reconciled()),
+    ])
     await recover()
     await write(plane.client([victim]))
   }

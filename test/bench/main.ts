@@ -12,6 +12,7 @@ const benchmarks = [
   'start',
   'reset',
   'memory',
+  'node-cost',
   'api',
   'scheduling',
   'scale',

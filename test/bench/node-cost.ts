@@ -28,7 +28,13 @@ const nodesPath = '/api/v1/nodes?labelSelector=routed&'
 /** The watches of a worker's kubelet, proxy and DNS. */
 const watchesOf = (name) => [
   [`/api/v1/pods?fieldSelector=spec.nodeName=${name}&`, '/api/v1/services?'],
-  ['/api/v1/services?', slicesPath, '/apis/networking.k8s.io/v1/networkpolicies?', `/api/v1/nodes?fieldSelector=metadata.name=${name}&`, nodesPath],
+  [
+    '/api/v1/services?',
+    slicesPath,
+    '/apis/networking.k8s.io/v1/networkpolicies?',
+    `/api/v1/nodes?fieldSelector=metadata.name=${name}&`,
+    nodesPath,
+  ],
   ['/api/v1/services?', slicesPath, '/api/v1/namespaces?'],
 ]
 
@@ -66,14 +72,19 @@ function every(periodMs, request) {
 }
 
 async function count(path, chunks) {
-  for await (const chunk of chunks) for (let at = chunk.indexOf(10); at >= 0 && path in events; at = chunk.indexOf(10, at + 1)) events[path]++
+  for await (const chunk of chunks)
+    for (let at = chunk.indexOf(10); at >= 0 && path in events; at = chunk.indexOf(10, at + 1)) events[path]++
 }
 
 async function addNode(name, { status }) {
   const actors = watchesOf(name).map((paths) => ({ paths, ...connect() }))
   const [{ client }] = actors
   const { metadata } = await client.create(nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name, labels: { routed: '' } }, status })
-  let lease = await client.create(leases, { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name, namespace: 'kube-node-lease' } })
+  let lease = await client.create(leases, {
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: { name, namespace: 'kube-node-lease' },
+  })
   every(10_000, async () => (lease = await client.update(leases, { ...lease, spec: { renewTime: formatMicroTime(Date.now()) } })))
   every(30_000, () => client.get(endpoints, 'kubernetes', inDefault))
   for (const { paths, transport } of actors) {
@@ -93,7 +104,10 @@ async function measure(client, size) {
   const restPerMs = (cpuMs() - before) / restSeconds / 1000
   print('CPU time per second at rest', 'ms', restPerMs * 1000)
   print('resident memory', 'MiB', residentMiB())
-  for (const [resource, name, path, watchers] of [[nodes, 'n0', nodesPath, size], [endpointSlices, 'kubernetes', slicesPath, 2 * size]]) {
+  for (const [resource, name, path, watchers] of [
+    [nodes, 'n0', nodesPath, size],
+    [endpointSlices, 'kubernetes', slicesPath, 2 * size],
+  ]) {
     const [startedAt, cpuBefore] = [performance.now(), cpuMs()]
     for (let i = 0; i < changes; i++) {
       const expected = events[path] + watchers

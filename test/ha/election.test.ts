@@ -1,11 +1,14 @@
 /** Leader election in a simulated cluster. The test plays the other host by writing the Leases. */
+
 import t from 'tap'
+import { compactRegularly } from '../../src/apiserver/resource/compaction.js'
 import { sleep } from '../../src/base/clock.js'
 import { defaultElection } from '../../src/client/leadership.js'
 import { configMaps, deployments, leases, namespaces, pods, replicaSets } from '../../src/client/resources.js'
 import { componentSettings } from '../../src/cluster/arguments/settings.js'
 import { controllerNames } from '../../src/cluster/topology.js'
 import { Candidate } from '../../src/controllers/framework/election/candidate.js'
+import { createMemoryStore } from '../support/memory-store.js'
 import { playScenarios, podOf } from '../support/simulated-cluster.js'
 
 const names = ['kube-controller-manager', 'kube-scheduler']
@@ -87,6 +90,26 @@ t.test('candidates', (t) =>
     t.equal((await leaders(other)).length, 0, 'before the Lease expires')
     await restarted.resign({ signal })
     t.equal((await leaders(other)).length, 1, 'a released Lease is free')
+  }),
+)
+
+t.test('hosts whose clocks are an hour apart compact once per interval', (t) =>
+  play({}, async ({ hand: { context } }) => {
+    const { clock } = context
+    const times = []
+    const store = { ...createMemoryStore(), compact: async () => times.push(clock.monotonic()) }
+    for (const skewMs of [3_600_000, 0]) {
+      const skewed = { now: () => clock.now() + skewMs, after: (ms, run) => clock.after(ms, run) }
+      void compactRegularly({ context: { ...context, clock: skewed }, store, watchCache: { compacted: 0 }, everyMs: 1000 })
+      await sleep(clock, 900)
+    }
+    await sleep(clock, 4000)
+    t.same(
+      times.slice(-4).map((at) => Math.round((at - times.at(-4)) / 100)),
+      [0, 10, 20, 30],
+    )
+    const { items } = await store.range({ key: '/troupe/compaction' })
+    t.equal(items[0].version, 6, 'and the second host never moves the mark')
   }),
 )
 

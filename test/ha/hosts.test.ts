@@ -24,7 +24,10 @@ let client = plane.client()
 
 const addressesOf = async (name) => (await client.get(endpoints, name, inDefault)).subsets[0].addresses
 const listed = (live) =>
-  until(`the API servers are ${live.map(({ name }) => name)}`, async () => `${(await addressesOf('kubernetes')).map(({ ip }) => ip)}` === `${live.map(({ address }) => address)}`)
+  until(
+    `the API servers are ${live.map(({ name }) => name)}`,
+    async () => `${(await addressesOf('kubernetes')).map(({ ip }) => ip)}` === `${live.map(({ address }) => address)}`,
+  )
 await listed(hosts)
 const token = JSON.parse((await hosts[0].troupe(['token', 'create', '--json']).exited).stdout)
 await Promise.all([w1, w2].map((worker) => joinHost(worker, joinArguments(token))))
@@ -32,8 +35,14 @@ await Promise.all([w1, w2].map((worker) => joinHost(worker, joinArguments(token)
 let replicas = 2
 const { metadata, spec } = webPod('web')
 const selector = { matchLabels: metadata.labels }
-spec.topologySpreadConstraints = [{ maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'DoNotSchedule', labelSelector: selector }]
-await client.create(deployments, { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas, selector, template: { metadata, spec } } }, inDefault)
+spec.topologySpreadConstraints = [
+  { maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'DoNotSchedule', labelSelector: selector },
+]
+await client.create(
+  deployments,
+  { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas, selector, template: { metadata, spec } } },
+  inDefault,
+)
 const [{ nodePort }] = (await client.create(services, webService('web'), inDefault)).spec.ports
 const page = async ({ address }) => (await fetch(`http://${address}:${nodePort}`, { signal: AbortSignal.timeout(10_000) })).text()
 const available = () => until(`${replicas} pods are ready`, async () => (await addressesOf('web')).length === replicas)
@@ -93,7 +102,11 @@ await t.test('no acknowledged write is lost, and no two hosts led at once', asyn
   const names = [...acknowledged.values()].flat()
   for (const host of hosts) {
     const stored = new Set((await plane.client([host]).list(configMaps, inDefault)).items.map(({ metadata }) => metadata.name))
-    t.same(names.filter((name) => !stored.has(name)), [], `${host.name} has all ${names.length} writes`)
+    t.same(
+      names.filter((name) => !stored.has(name)),
+      [],
+      `${host.name} has all ${names.length} writes`,
+    )
   }
   t.same(plane.overlaps, [])
   for (const lease of leaseNames) t.equal(plane.leaders[lease].size, 1)

@@ -51,6 +51,7 @@ class Campaign {
     const { clock, random, signal } = this.#context
     const { namespace, name, renewDeadlineMs, retryPeriodMs } = this.#election
     while (!signal.aborted) {
+      const nextAt = clock.monotonic() + retryPeriodMs + random.below(Math.ceil(retryPeriodMs / 5))
       // The Lease outlasts a restart of its actors, but a host on which they stay down gives way.
       const isWanted = this.#members.size > 0 || clock.monotonic() - this.#lastLeftAt < renewDeadlineMs
       const problem = await (isWanted ? this.candidate.attempt(signal) : this.resign()).then(
@@ -58,7 +59,8 @@ class Campaign {
         (error: unknown) => `Cannot use the Lease ${namespace}/${name}: ${messageOf(error)}`,
       )
       if (!signal.aborted) this.#context.problem?.(name, problem)
-      await sleep(clock, retryPeriodMs + random.below(Math.ceil(retryPeriodMs / 5)), signal)
+      // A request that was lost in an etcd election is repeated at once, within the renew deadline.
+      await sleep(clock, Math.max(1, nextAt - clock.monotonic()), signal)
     }
   }
 
