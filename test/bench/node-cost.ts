@@ -45,7 +45,8 @@ const flags = ['--ephemeral', '--runtime', 'sim', '--nodes', '1', '--store', `et
 const plane = startTroupe(['up', ...flags, '--json'], { TROUPE_STATE_DIR: directory })
 const cleanups = []
 const events = { [slicesPath]: 0, [nodesPath]: 0 }
-let failures = 0
+let failure: Error | undefined
+const fail = (error) => (failure ??= error)
 
 const proc = (file) => readFileSync(`/proc/${plane.child.pid}/${file}`, 'utf8')
 const residentMiB = () => Number(/VmRSS:\s+(\d+)/.exec(proc('status'))[1]) / 1024
@@ -65,7 +66,7 @@ function connect() {
 function every(periodMs, request) {
   const run = () => {
     timer = setTimeout(run, periodMs)
-    request().catch(() => failures++)
+    request().catch(fail)
   }
   let timer = setTimeout(run, Math.random() * periodMs)
   cleanups.push(() => clearTimeout(timer))
@@ -91,7 +92,7 @@ async function addNode(name, { status }) {
     every(5000, () => transport.request({ method: 'GET', path: '/readyz' }))
     for (const path of paths) {
       const { chunks } = await transport.open({ method: 'GET', path: `${path}watch=1&resourceVersion=${metadata.resourceVersion}` })
-      count(path, chunks).catch(() => failures++)
+      count(path, chunks).then(() => fail(new Error(`The watch of ${path} ended`)), fail)
     }
   }
 }
@@ -112,11 +113,11 @@ async function measure(client, size) {
     for (let i = 0; i < changes; i++) {
       const expected = events[path] + watchers
       await client.patch(resource, name, 'merge', { metadata: { annotations: { change: `${i}` } } }, resource.namespaced ? inDefault : {})
-      await until('every node has the change', () => events[path] >= expected)
+      await until('every node has the change', () => failure ?? events[path] >= expected, 20_000)
+      if (failure) throw failure
     }
     print(`CPU time per ${resource.kind} change`, 'ms', (cpuMs() - cpuBefore - restPerMs * (performance.now() - startedAt)) / changes)
   }
-  if (failures > 0) throw new Error(`${failures} requests or watches failed`)
 }
 
 try {
