@@ -10,7 +10,8 @@ import { startCluster, until } from '../support/cluster.js'
 
 const home = process.env['OPENSEARCH_HOME']
 const skip =
-  !home && 'OpenSearch is missing: micromamba create -p DIR -c conda-forge opensearch=2.19 openjdk=21, and set OPENSEARCH_HOME=DIR/libexec/opensearch'
+  !home &&
+  'OpenSearch is missing: micromamba create -p DIR -c conda-forge opensearch=2.19 openjdk=21, and set OPENSEARCH_HOME=DIR/libexec/opensearch'
 
 async function startOpenSearch(t) {
   const directory = mkdtempSync(join(tmpdir(), 'troupe-opensearch-'))

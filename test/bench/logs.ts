@@ -7,8 +7,15 @@ const lines = 500_000
 const cluster = await createCluster({ nodes: 1, addons: 'logs' })
 try {
   const container = { name: 'burst', image: 'busybox', command: ['sh', '-c', `sleep 3; seq ${lines} | sed 's/.*/request & took 12 ms/'`] }
-  await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'burst' }, spec: { restartPolicy: 'Never', containers: [container] } })
-  await until('the last line', async () => (await cluster.logs.search({ pod: 'burst', limit: 1 })).records[0]?.message.includes(` ${lines} `))
+  await cluster.apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'burst' },
+    spec: { restartPolicy: 'Never', containers: [container] },
+  })
+  await until('the last line', async () =>
+    (await cluster.logs.search({ pod: 'burst', limit: 1 })).records[0]?.message.includes(` ${lines} `),
+  )
   const collectedAt = Date.now()
   const { records } = await cluster.logs.search({ text: '000 took' })
   if (records.length !== lines / 1000) throw new Error(`Only ${records.length} of ${lines / 1000} sampled lines were collected`)
