@@ -166,6 +166,8 @@ async function bundleDashboard() {
     loader: { '.html': 'copy', '.svg': 'copy' },
     outdir,
     outExtension: { '.js': '.mjs' },
+    // A hash would depend on the location of node_modules. The assets are never cached.
+    chunkNames: '[name]',
     target: ['chrome120', 'firefox121', 'safari17'],
     format: 'esm',
     bundle: true,
