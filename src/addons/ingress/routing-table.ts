@@ -95,7 +95,7 @@ export class RoutingTable {
     for (const { host = '', http } of rules)
       for (const path of http?.paths ?? [])
         this.#attempt(ingress, 'InvalidIngress', () =>
-          this.#addRoute(ingress, host, { ...compilePath(path, annotations), ...targetOf(path.backend) }),
+          this.#addRoute(ingress, host, { ...targetOf(path.backend), ...this.#path(ingress, path, annotations) }),
         )
     const hosts = rules.length > 0 ? [...new Set(rules.map(({ host = '' }) => host))] : ['']
     this.#addCertificates(ingress, hosts)
@@ -110,6 +110,19 @@ export class RoutingTable {
     const remedy = parsed ? 'Remove these annotations, or use another ingress controller' : 'Correct the invalid annotation'
     this.#warn(ingress, 'AccessControlNotEnforced', `Cannot enforce ${unenforced.join(', ')}, so all requests get 503. ${remedy}`)
     return closedAnnotations(ingress)
+  }
+
+  /** A protected path with an invalid pattern refuses every request that the pattern might have matched. */
+  #path(ingress: Ingress, rule: HTTPIngressPath, annotations: Annotations): Omit<Route, 'ingress' | 'backend'> {
+    try {
+      return { ...compilePath(rule, annotations), annotations }
+    } catch (error) {
+      if (!annotations.isClosed && !annotations.sourceRanges) throw error
+      const { path = '' } = rule
+      const start = literalStart(path)
+      this.#warn(ingress, 'AccessControlNotEnforced', `${messageOf(error)}. Requests that start with ${start} get 503`)
+      return { ...compilePath({ ...rule, path: start }, annotations), path, annotations: closedAnnotations(ingress) }
+    }
   }
 
   #backend(ingress: Ingress, { service, resource }: IngressBackend): Backend {
@@ -159,6 +172,9 @@ export class RoutingTable {
     this.problems.set(keyOf(ingress), problems)
   }
 }
+
+/** Text with which every match of the pattern begins. */
+const literalStart = (pattern: string): string => (!pattern.includes('|') && /^[\w/-]{1,200}(?![?*{])/.exec(pattern)?.[0]) || '/'
 
 function compilePath({ path = '', pathType }: HTTPIngressPath, { useRegex }: Annotations): Pick<Route, 'type' | 'path' | 'regex'> {
   if (pathType === 'Exact') return { type: 'exact', path }

@@ -43,7 +43,10 @@ export function loadBalancerIPs({ status }: Service): string[] {
 
 /** The port on which the host reaches a load balancer. Undefined if loadBalancerSourceRanges excludes the host, which is 127.0.0.1. */
 export function loadBalancerHostPort(service: Service, port: number): number | undefined {
-  const ranges = service.spec?.loadBalancerSourceRanges ?? []
+  const { loadBalancerSourceRanges: field = [] } = service.spec ?? {}
+  // Cloud providers also read the annotation that came before the field.
+  const annotation = service.metadata.annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges']?.trim()
+  const ranges = field.length === 0 && annotation ? annotation.split(',') : field
   const allowsHost = ranges.flatMap((range) => canonicalCidr(range.trim()) ?? []).some((range) => contains(parseCidr(range), '127.0.0.1'))
   return ranges.length === 0 || allowsHost ? (hostPortsOf(service).get(port) ?? port) : undefined
 }
