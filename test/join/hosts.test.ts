@@ -123,6 +123,13 @@ await t.test("pods outlive the node's process, and return after a reboot", async
   t.equal(await eventually('a', clusterIP), 'b')
 })
 
+await t.test("leaving with an earlier node's data directory keeps the current node's network", async (t) => {
+  const current = '.local/share/troupe/node.two'
+  await two.ok(`mkdir old; cp ${current}/version old; sed 's/"two"/"old"/' ${current}/state.json >old/state.json`)
+  t.match(await two.troupe(['leave', '--data-dir', 'old']).exited, { code: 0, stderr: /Removed node "old"/ })
+  t.match(await two.ok('nft list tables; ls /etc/cni/net.d'), /troupe-services.*10-troupe.conflist/s)
+})
+
 await t.test('leave removes the node from its host', async (t) => {
   t.match(await two.troupe(['leave']).exited, { code: 5, stderr: /is using it/ })
   await two.troupe(['down', '--name', 'two']).exited

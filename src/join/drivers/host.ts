@@ -48,9 +48,14 @@ export async function checkCriHost({ options, hasProxy, cniConfDir }: NodeSettin
   const [first] = (await readdir(cniConfDir).catch(() => [])).filter((name) => /\.(conf|conflist|json)$/.test(name)).sort()
   if (first && first < cniFile)
     throw unavailable(`${join(cniConfDir, first)} configures another pod network. Remove it, or use --pod-network external.`)
-  if (first === cniFile && !(await readFile(join(cniConfDir, first), 'utf8')).includes(JSON.stringify(ipamDirIn(dataDir))))
-    throw unavailable(`${join(cniConfDir, first)} belongs to another node on this host. Run "troupe leave" for it, or remove the file.`)
+  if (await isOtherNodesNetwork(cniConfDir, dataDir))
+    throw unavailable(`${join(cniConfDir, cniFile)} belongs to another node on this host. Run "troupe leave" for it, or remove the file.`)
   return socket
+}
+
+async function isOtherNodesNetwork(cniConfDir: string, dataDir: string): Promise<boolean> {
+  const config = await readFile(join(cniConfDir, cniFile), 'utf8').catch(() => undefined)
+  return config !== undefined && !config.includes(JSON.stringify(ipamDirIn(dataDir)))
 }
 
 async function mtuOf(address: string): Promise<number> {
@@ -88,6 +93,7 @@ export async function resetHost({ options, socket, podSubnet, dnsIp }: StoredNod
   if (!socket) return
   const { resetCriNode } = await import('../../node/runtime/drivers/cri/reset.js')
   await resetCriNode({ socket, node: options.nodeName ?? '', directory: join(dataDir, 'kubelet') })
+  if (options.cniConfDir && (await isOtherNodesNetwork(options.cniConfDir, dataDir))) return
   if (dnsIp) await ip(hostNamespace, [`address flush dev lo to ${dnsIp}/32`])
   if (findTool('nft'))
     await nft(
