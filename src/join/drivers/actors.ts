@@ -1,5 +1,6 @@
 /** The supervision tree of a joined node: its kubelet, proxy and DNS, each in its own thread. */
 import { join } from 'node:path'
+import { limits } from '../../base/limits.js'
 import type { LogRecord } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
 import type { KubeletSettings } from '../../cluster/arguments/kubelet-settings.js'
@@ -46,7 +47,8 @@ export function createNodeActors(
 ): { supervisor: Supervisor; close(): Promise<void> } {
   const seed = randomSeed()
   const onEvent = journal.event.bind(journal)
-  const host = createThreadHost({ entryOf, seed, watchdog: {}, heapMiBDefault: 512, spares: {}, oversight: { onEvent }, onLog })
+  const { heapMiBDefault, heapMiBMax } = limits
+  const host = createThreadHost({ entryOf, seed, watchdog: {}, heapMiBDefault, heapMiBMax, spares: {}, oversight: { onEvent }, onLog })
   const root = createSupervisor(nodeTree(plan), { host, clock: createSystemClock(), random: createRandom(seed), onEvent })
   return { supervisor: root, close: () => root.stop().then(() => host.close()) }
 }
