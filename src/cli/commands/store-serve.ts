@@ -1,8 +1,8 @@
 /** `troupe store serve`: the replicas alone, with etcd's API, until a signal comes. */
-import { constants } from 'node:os'
+
 import { resolve } from 'node:path'
 import { createStore } from '../../index.js'
-import { exitCodes } from '../exit-codes.js'
+import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
 
 export interface ServeOptions {
@@ -15,21 +15,12 @@ export interface ServeOptions {
 
 /** Runs the command; the promise is its exit code. */
 export async function serve({ etcdPort, dataDir, replicas, host, json = false }: ServeOptions): Promise<number> {
-  const interrupt = new AbortController()
-  const stopped = new Promise<number>((done) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
-      process.on(signal, () => {
-        // The second one does not wait for anything.
-        if (interrupt.signal.aborted) process.exit(128 + constants.signals[signal])
-        interrupt.abort()
-        done(signal === 'SIGTERM' ? exitCodes.ok : 128 + constants.signals[signal])
-      })
-  })
+  const { signal, stopped } = onInterrupt()
   const store = await createStore({
     etcdPort,
     replicas,
     host,
-    signal: interrupt.signal,
+    signal,
     ...(dataDir === undefined ? {} : { dataDir: resolve(dataDir) }),
   })
   print({ ...store.etcd, dataDir: store.dataDir, pid: process.pid }, json, ({ endpoints, ca, certificate, key }) =>

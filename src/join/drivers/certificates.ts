@@ -7,7 +7,6 @@ import type { Logger } from '../../base/log.js'
 import { writeCertificateRequest } from '../../base/x509.js'
 import type { Client } from '../../client/client.js'
 import { certificateSigningRequests } from '../../client/resources.js'
-import { issueCertificate } from '../../cluster/drivers/x509.js'
 import { poll } from './api.js'
 
 export interface KeyPair {
@@ -18,7 +17,6 @@ export interface KeyPair {
 export type Usage = 'client' | 'server'
 
 const signers = { client: 'kubernetes.io/kube-apiserver-client-kubelet', server: 'kubernetes.io/kubelet-serving' }
-const dayMs = 86_400_000
 
 export const expiryOf = (cert: string): number => Date.parse(new X509Certificate(cert).validTo)
 const startOf = (cert: string): number => Date.parse(new X509Certificate(cert).validFrom)
@@ -60,25 +58,6 @@ export async function requestCertificate(client: Client, node: string, usage: Us
       'ClockSkew',
       `the new certificate is valid only from ${new Date(startOf(cert)).toISOString()}: the signer's clock is ahead`,
     )
-  return { cert, key }
-}
-
-/** For a control plane that approves no serving certificates, as kubeadm's by default. */
-export function selfSignedCertificate(node: string, nodeIp: string): KeyPair {
-  const { publicKey, privateKey, key } = generateKey()
-  const cert = issueCertificate({
-    subject: { commonName: node },
-    issuer: { commonName: node },
-    publicKey,
-    issuerPublicKey: publicKey,
-    signingKey: privateKey,
-    serialNumber: randomBytes(16),
-    notBefore: new Date(Date.now() - dayMs),
-    notAfter: new Date(Date.now() + 365 * dayMs),
-    usage: 'server',
-    dnsNames: [node],
-    ipAddresses: [nodeIp],
-  })
   return { cert, key }
 }
 

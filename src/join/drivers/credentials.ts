@@ -8,11 +8,12 @@ import { createHttpTransport, type HttpTransport } from '../../client/drivers/ht
 import { type NodeConnection, renderNodeKubeconfig } from '../../client/drivers/node-kubeconfig.js'
 import { endpoints } from '../../client/resources.js'
 import { writeWhole } from '../../cluster/drivers/data-dir.js'
+import { selfSignedKeyPair } from '../../cluster/drivers/self-signed.js'
 import type { ClusterProfile } from '../../cluster/join-objects.js'
 import { urlsOf } from '../../cluster/topology.js'
 import { batched } from '../../node/network/drivers/commands.js'
 import { clientOf } from './api.js'
-import { expiryOf, requestCertificate, rotate, selfSignedCertificate } from './certificates.js'
+import { expiryOf, requestCertificate, rotate } from './certificates.js'
 import type { NodeSettings } from './settings.js'
 
 export const kubeconfigIn = (dataDir: string): string => join(dataDir, 'kubelet.conf')
@@ -88,9 +89,12 @@ export class Credentials {
 
   async #obtainServing(signal: AbortSignal): Promise<string> {
     const { profile, settings, nodeIp } = this.#owner
-    const { cert, key } = profile.approvesServingCertificates
-      ? await requestCertificate(clientOf(this.transport, signal), settings.name, 'server', signal)
-      : selfSignedCertificate(settings.name, nodeIp)
+    // As on a kubeadm control plane by default.
+    if (!profile.approvesServingCertificates) {
+      const { certificate, key } = selfSignedKeyPair(settings.name, [nodeIp])
+      return certificate + key
+    }
+    const { cert, key } = await requestCertificate(clientOf(this.transport, signal), settings.name, 'server', signal)
     return cert + key
   }
 

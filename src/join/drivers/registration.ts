@@ -6,7 +6,7 @@ import type { Node } from '../../api/types/core-v1.js'
 import { CodedError } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
 import { leases, nodes, resourceType } from '../../client/resources.js'
-import { isAlreadyExists, isNotFound } from '../../client/status-error.js'
+import { ignoreNotFound, isAlreadyExists } from '../../client/status-error.js'
 import type { KubeletSettings } from '../../cluster/arguments/kubelet-settings.js'
 import type { ClusterProfile } from '../../cluster/join-objects.js'
 import type { NodeSettings } from './settings.js'
@@ -14,10 +14,6 @@ import type { NodeSettings } from './settings.js'
 const apiVersion = 'authorization.k8s.io/v1'
 const kind = 'SelfSubjectAccessReview'
 const accessReviews = resourceType<SelfSubjectAccessReview>(apiVersion, 'selfsubjectaccessreviews', kind, false)
-
-function unlessNotFound(error: unknown): undefined {
-  if (!isNotFound(error)) throw error
-}
 
 /** Throws 'JoinRefused' if this node's pods could not reach the cluster's. */
 export function checkNetwork({ runtime }: NodeSettings, profile: ClusterProfile, isServerLocal: boolean): void {
@@ -58,7 +54,7 @@ export async function checkProxyAccess(client: Client, { hasProxy, runtime, cniC
 
 /** The Node of this name, if there is one. Throws 'NodeNameInUse' if another data directory owns it. */
 export async function findOwnNode(client: Client, name: string, id: string): Promise<Node | undefined> {
-  const found = await client.get(nodes, name).catch(unlessNotFound)
+  const found = await client.get(nodes, name).catch(ignoreNotFound)
   if (!found || found.metadata.labels?.[joinedLabel] === id) return found
   throw new CodedError(
     'NodeNameInUse',
@@ -89,7 +85,7 @@ export async function claimNode(
 }
 
 export async function lastHeartbeat(client: Client, name: string): Promise<string> {
-  return (await client.get(leases, name, { namespace: 'kube-node-lease' }).catch(unlessNotFound))?.spec?.renewTime ?? 'never'
+  return (await client.get(leases, name, { namespace: 'kube-node-lease' }).catch(ignoreNotFound))?.spec?.renewTime ?? 'never'
 }
 
 /** Undefined when the node is Ready. A kubelet posts its status before it renews its Lease, so an earlier run's status does not count. */
