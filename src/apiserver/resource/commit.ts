@@ -1,14 +1,14 @@
 /**
  * One write to the store, exactly once. A write is a compare-and-swap on the object's modRevision, so it cannot be
  * applied twice; when its outcome is unknown (the replica died, the leader changed) the watch cache's history tells whether it
- * was applied, and only when it certainly was not is it tried again.
+ * was applied. If not, it is tried again. The first attempt may still arrive, so a retry that fails is checked in the same way.
  *
  * What must happen together with an object (addresses, node ports, the namespace being there) rides in the same
  * transaction as further compares and operations.
  */
 
 import { ApiError, type GroupResource, serverTimeout, timeout } from '../../api/meta/status.js'
-import { CodedError, codeOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import { limits } from '../../base/limits.js'
 import { isOutcomeUnknown } from '../../kernel/protocol.js'
 import type { StoreClient } from '../../store/client.js'
@@ -65,7 +65,7 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
     return result.succeeded ? { type: 'done', revision: result.revision } : refusal(write, result)
   }
 
-  /** What became of a write that was lost on its way; undefined when it was certainly not applied and may still be tried. */
+  /** What became of a write that was lost on its way; undefined when it has not been applied so far. */
   const settle = async (write: Write, before: number): Promise<Committed | undefined> => {
     const revision = await store.readRevision()
     const events = (await watchCache.reached(revision, freshnessTimeoutMs)) ? write.resourceCache.eventsOf(write.key, before) : undefined
@@ -82,12 +82,17 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
       if (write.expected === 0 && watchCache.size >= limits.objectsMax && !write.resourceCache.get(write.key)) throw tooManyObjects()
       const before = watchCache.revision
       for (let i = 0; ; i++) {
+        let refused: Committed | CodedError | undefined
         try {
-          return await attempt(write)
+          const result = await attempt(write)
+          if (i === 0 || result.type === 'done') return result
+          refused = result
         } catch (error) {
-          const code = codeOf(error)
           if (!(error instanceof CodedError)) throw error
-          if (!isOutcomeUnknown(code) && code !== 'LeaderChanged') throw failure(write, error)
+          if (!isOutcomeUnknown(error.code) && error.code !== 'LeaderChanged') {
+            if (i === 0) throw failure(write, error)
+            refused = error
+          }
         }
         let settled: Committed | undefined
         try {
@@ -96,7 +101,9 @@ export function createCommitter({ store, watchCache }: { store: StoreClient; wat
           throw error instanceof CodedError ? unknownOutcome() : error
         }
         if (settled) return settled
-        if (i + 1 >= attemptsMax || caller?.signal.aborted) throw unknownOutcome()
+        // Only another writer's change rules out the earlier attempts.
+        if (refused && 'type' in refused && refused.type === 'conflict') return refused
+        if (refused || i + 1 >= attemptsMax || caller?.signal.aborted) throw unknownOutcome()
       }
     },
   }
