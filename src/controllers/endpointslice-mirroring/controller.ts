@@ -28,7 +28,7 @@ export const endpointSliceMirroringController: Controller = {
     services.addHandler(enqueueSelf(kit.queue))
     sources.addHandler(enqueueSelf(kit.queue))
     const enqueueService = (slice: EndpointSlice) => kit.queue.add(serviceOf(slice))
-    slices.addHandler({ update: (_old, slice) => enqueueService(slice), delete: enqueueService })
+    slices.addHandler({ add: enqueueService, update: (_old, slice) => enqueueService(slice), delete: enqueueService })
     return async (key) => {
       const [source, service] = [sources.cache.get(key), services.cache.get(key)]
       const existing = slices.cache.byIndex('service', key)

@@ -42,6 +42,11 @@ export async function createDependent<T extends ApiObject>(
   })
   let wanted = named()
   let unknown = false
+  /** An earlier attempt may have succeeded, however the last one failed. */
+  const fail = (error: unknown): never => {
+    if (unknown) writes.unknown(ownerKey, informer)
+    throw error
+  }
   for (let attempt = 1; ; attempt++)
     try {
       const made = await client.create(informer.resource, wanted)
@@ -49,11 +54,8 @@ export async function createDependent<T extends ApiObject>(
       return made
     } catch (error) {
       if (isAlreadyExists(error) && unknown) {
-        const found = await client.list(informer.resource, {
-          ...(namespace ? { namespace } : {}),
-          fieldSelector: `metadata.name=${wanted.metadata.name}`,
-        })
-        const [ours] = found.items
+        const selection = { ...(namespace ? { namespace } : {}), fieldSelector: `metadata.name=${wanted.metadata.name}` }
+        const [ours] = (await client.list(informer.resource, selection).catch(fail)).items
         if (ours && controllerOf(ours)?.uid === controllerOf(object)?.uid) {
           writes.wrote(ownerKey, informer, ours)
           return ours
@@ -64,12 +66,9 @@ export async function createDependent<T extends ApiObject>(
         unknown = false
         continue
       }
-      if (!isOutcomeUnknown(codeOf(error))) throw error
+      if (!isOutcomeUnknown(codeOf(error))) fail(error)
       unknown = true
-      if (attempt === attemptsMax) {
-        writes.unknown(ownerKey, informer)
-        throw error
-      }
+      if (attempt === attemptsMax) fail(error)
       await sleep(context.clock, retryDelayMs * 2 ** attempt, context.signal)
     }
 }
@@ -94,12 +93,8 @@ export async function deleteDependent<T extends ApiObject>(
         return attempt > 1
       }
       // Another object of this name, most likely; but it may as well be there still, so only a list tells.
-      if (isConflict(error)) writes.unknown(ownerKey, informer)
-      if (!isOutcomeUnknown(codeOf(error))) throw error
-      if (attempt === attemptsMax) {
-        writes.unknown(ownerKey, informer)
-        throw error
-      }
+      if (isConflict(error) || attempt > 1) writes.unknown(ownerKey, informer)
+      if (!isOutcomeUnknown(codeOf(error)) || attempt === attemptsMax) throw error
       await sleep(context.clock, retryDelayMs * 2 ** attempt, context.signal)
     }
 }
