@@ -35,6 +35,8 @@ export interface SimHostOptions {
   readonly wire: Wire
   /** What is played for an entry. */
   readonly cast: (spec: StartSpec, address: Address) => Casting
+  /** See Platform.manyListeners. */
+  readonly manyListeners?: ((signal: AbortSignal) => void) | undefined
   readonly onLog?: (record: LogRecord) => void
   /** Is told of every message, start and death. */
   readonly trace?: StageObserver
@@ -195,6 +197,7 @@ class SimActor implements Incarnation {
           },
           connect: (address) => this.#stage.connect(this, address),
           log: (record) => onLog?.(record),
+          manyListeners: (signal) => this.#stage.manyListeners?.(signal),
           hurt: (fault) => this.#hurt(fault),
           faultHit: (id, count) => this.#stage.faults.hit({ actor: name, id, count }),
           failed: (error, culprit) =>

@@ -14,6 +14,7 @@ import { type SimulateOptions, type SimulationResult, simulate } from './world.j
 export interface Surroundings {
   readonly turn: Turn
   readonly signal?: AbortSignal | undefined
+  readonly manyListeners?: SimulateOptions['manyListeners']
   readonly onLog?: (record: LogRecord) => void
   readonly trace?: TraceRecorder
   /** See SimulateOptions.drive. */

@@ -45,6 +45,8 @@ export interface SimulateOptions {
   readonly mutants?: readonly string[] | undefined
   /** Who is on stage: the whole cluster (the default), the store and an API server, the store alone, or nobody but the scenario's own. */
   readonly cast?: 'cluster' | 'api' | 'store' | 'none'
+  /** See Platform.manyListeners. */
+  readonly manyListeners?: ((signal: AbortSignal) => void) | undefined
   readonly onLog?: (record: LogRecord) => void
   /** The order of what is due at about the same time; by default the seed's. */
   readonly schedule?: Schedule | undefined
@@ -101,6 +103,7 @@ export async function simulate(options: SimulateOptions, scenario: (hand: Stageh
   const host = createSimHost({
     timeline,
     wire: createWire(timeline, options.wire),
+    manyListeners: options.manyListeners,
     cast(spec) {
       const casting = castOwnActor(spec, options.own) ?? scenery.cast(spec)
       return options.recast?.(spec, casting) ?? casting

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -131,4 +132,10 @@ t.test('bad input is refused', async (t) => {
   await t.rejects(runOnThreads(import.meta.url), /main program/)
   await t.rejects(simulate('missing.mjs'), { code: 'FileUnusable' })
   await t.rejects(simulate(tour, { trace: 'run.pdf' }), { code: 'InvalidOption' })
+})
+
+t.test("simulate() leaves the process's listener limit alone, and does not warn", async (t) => {
+  const warnings = t.capture(process, 'emitWarning')
+  const { ok } = await simulate(systemOf(idle, (context) => Promise.all(Array.from({ length: 30 }, () => context.sleep(10)))))
+  t.same([ok, EventEmitter.defaultMaxListeners, warnings()], [true, 10, []])
 })

@@ -138,13 +138,12 @@ export async function simulate(system: SystemDefinition | string | URL, options:
   const { playRun } = await import('../../sim/run.js')
   const { simulationHeader } = await import('../../sim/world.js')
   const { systemScenario } = await import('../simulation.js')
-  // An actor's stop signal has many listeners, and here all actors are in one thread.
-  setMaxListeners(0)
+  const manyListeners = (target: AbortSignal): void => setMaxListeners(0, target)
   let value: unknown
   const scenario = systemScenario(definition, rejectionScope, (returned) => void (value = returned))
   const { ok, message, hash } = await playRun(
     { seed, strategy, schedule },
-    { turn: nextTurn, scenario, onLog, signal, ...(trace ? { trace: trace.recorder } : {}) },
+    { turn: nextTurn, scenario, onLog, signal, manyListeners, ...(trace ? { trace: trace.recorder } : {}) },
   )
   checkSignal(signal)
   await trace?.save(simulationHeader(seed, scenario.presentation))
