@@ -14,6 +14,8 @@ export interface ClusterProfile {
   readonly serviceSubnet?: string | undefined
   readonly allocatesPodRanges: boolean
   readonly approvesServingCertificates: boolean
+  /** Whether the cluster runs the logs add-on. */
+  readonly retainsLogs?: boolean | undefined
   /** The DNS part of the kubelet's configuration. */
   readonly dns: { readonly clusterDomain: string; readonly clusterDns?: string | undefined; readonly nameServer?: string }
   /** The endpoint of the kube-dns Service, if each node serves it for its own pods. */
@@ -32,6 +34,7 @@ function profileOf(settings: ClusterSettings, around: Surroundings): ClusterProf
     serviceSubnet: serviceCidr,
     allocatesPodRanges: allocate,
     approvesServingCertificates: true,
+    retainsLogs: settings.retainsLogs,
     dns: { clusterDomain, ...namesFor(settings, around), ...(clusterDns ? { clusterDns } : {}) },
     ...(nodeLocalDns ? { nodeLocalDns: nodeLocalDns.endpoint } : {}),
   }
@@ -62,7 +65,7 @@ function grant(name: string, subjects: object[], rules: object[], namespace?: st
   return [{ apiVersion: `${rbac}/v1`, kind: namespace ? 'Role' : 'ClusterRole', metadata: bound.metadata, rules }, bound]
 }
 
-function permissions({ network }: ClusterProfile): Unstructured[] {
+function permissions({ network }: Pick<ClusterProfile, 'network'>): Unstructured[] {
   const reads = (name: string) => [rule(['get'], '', ['configmaps'], [name])]
   const follows = (apiGroup: string, ...resources: string[]) => rule(['list', 'watch'], apiGroup, resources)
   const approval = `system:${certificates}:certificatesigningrequests`
@@ -96,4 +99,12 @@ export function joinObjects(settings: ClusterSettings, around: Surroundings, ser
     configMap('kube-system', 'troupe-config', 'profile', profile),
     configMap('kube-public', 'cluster-info', 'kubeconfig', { apiVersion: 'v1', kind: 'Config', clusters: [{ name: '', cluster }] }),
   ]
+}
+
+/** The keys of joinObjects() in the store. */
+export function joinObjectKeys(): string[] {
+  const roles = permissions({ network: 'multi-host' }).map(({ kind, metadata: { namespace, name } }) =>
+    [`${kind.toLowerCase()}s`, namespace ?? [], name].flat().join('/'),
+  )
+  return [...roles, 'configmaps/kube-system/troupe-config', 'configmaps/kube-public/cluster-info'].map((key) => `/registry/${key}`)
 }

@@ -1,5 +1,6 @@
 /** What a cluster can be told, its defaults, and what is refused. */
 
+import { isAddonEnabled } from '../addons/framework/names.js'
 import type { ApiServerSettings } from '../apiserver/protocol.js'
 import { CodedError } from '../base/errors.js'
 import { limits } from '../base/limits.js'
@@ -135,6 +136,8 @@ export interface ClusterSettings {
   readonly serviceCidr: string
   /** Directory of the port map, on hosts whose loopback has only 127.0.0.1. */
   readonly portMap?: string
+  /** Kubelets keep deleted pods' logs for the logs add-on. */
+  readonly retainsLogs?: boolean
   readonly heartbeatMs: number
   readonly electionMs: number
   /** What was said in the words of upstream's components (arguments/settings.ts); absent: nothing. */
@@ -299,6 +302,7 @@ export function resolveOptions(options: ClusterOptions): ClusterSettings {
     ...(etcdPort === undefined ? {} : { etcdPort }),
     ...(externalEtcd ? { externalEtcd } : {}),
     ...(options.tlsSans ? { tlsSans: options.tlsSans } : {}),
+    ...(isAddonEnabled(options.addons, 'logs') ? { retainsLogs: true } : {}),
     // Without network namespaces an address must be one that this machine's loopback answers.
     serviceCidr: simulated ? '10.96.0.0/16' : '127.96.0.0/16',
     heartbeatMs: raftProfile === 'fast' ? 10 : 50,

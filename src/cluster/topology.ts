@@ -310,6 +310,7 @@ function nodeSupervisor(node: NodeSettings, settings: ClusterSettings, around: S
             socket: around.runtimeSocket,
             ...namesFor(settings, around),
             ...(settings.portMap ? { portMap: settings.portMap } : {}),
+            ...(settings.retainsLogs ? { retainsLogs: true } : {}),
             ...components?.kubelet,
           }),
         ]

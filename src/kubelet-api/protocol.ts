@@ -49,7 +49,7 @@ export interface NodeAnswer {
 
 export interface KubeletApiProtocol extends Protocol {
   calls: {
-    /** GET of a path of its HTTP API: '/healthz', '/pods', '/configz', '/metrics', '/metrics/resource', '/stats/summary'. */
+    /** GET of a path, with its query: '/healthz', '/pods', '/configz', '/metrics', '/metrics/resource', '/stats/summary'. */
     http: { params: { readonly path: string }; result: NodeAnswer }
   }
   casts: Record<never, never>

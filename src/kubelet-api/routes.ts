@@ -22,7 +22,7 @@ export async function serveKubeletApi(backend: RoutedBackend, target: string, in
   const isUpgrade = route === 'exec' || route === 'attach' || route === 'portForward'
   if (incoming.method !== 'GET' && incoming.method !== (isUpgrade ? 'POST' : 'HEAD')) return textReply(405, '405: Method Not Allowed')
   if (!isUpgrade && route !== 'containerLogs') {
-    const { status, contentType, body } = await backend.get(path, incoming.signal)
+    const { status, contentType, body } = await backend.get(target, incoming.signal)
     return { type: 'whole', status, headers: { 'content-type': contentType }, body }
   }
   const container = route === 'portForward' ? '' : (names.pop() ?? '')

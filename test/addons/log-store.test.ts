@@ -30,6 +30,18 @@ await t.test('reading resumes after any line, wherever chunks end', async (t) =>
   fc.assert(fc.property(fc.nat(all.length - 1), fc.oneof(fc.nat(150), fc.nat(log.length)), resumes), { seed: 1, numRuns: 200 })
 })
 
+await t.test('timestamps are compared as times, in any zone and precision', async (t) => {
+  const stamps = ['02:59:59+02:00', '02:00:00.1Z', '02:00:00.1000005Z', '02:00:00.15Z', '01:30:00-01:00'].map(
+    (time) => `2026-10-25T${time}`,
+  )
+  const log = Buffer.from(stamps.map((time) => `${time} text\n`).join(''))
+  for (const [i, cursor] of stamps.entries())
+    t.same(
+      new LineReader([cursor, 0]).feed(log).map(([time]) => time),
+      stamps.slice(i + 1),
+    )
+})
+
 await t.test('the size limit removes the oldest lines, and cursors survive it and a torn write', async (t) => {
   const directory = t.testdir()
   const segments = () =>

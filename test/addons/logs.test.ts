@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { startCluster, until } from '../support/cluster.js'
+import { apiOf, startCluster, until } from '../support/cluster.js'
 
 /** A bulk endpoint that can be down, and that throttles every 100th document once. */
 const sink = { isUp: false, documents: new Map(), seen: new Set() }
@@ -27,6 +27,9 @@ t.teardown(() => void server.close())
 
 const opensearch = `http://me:secret@127.0.0.1:${server.address().port}`
 const cluster = await startCluster(t, { nodes: 1, replicas: 1, addons: 'logs', addonOptions: { logs: { opensearch } } })
+const api = apiOf(cluster.kubeconfig)
+t.teardown(api.close)
+const retained = async () => (await api.request('GET', '/api/v1/nodes/node-1/proxy/logs/deleted/')).body?.deleted ?? []
 const linesOf = async (pod) => (await cluster.logs.search({ pod, limit: 10_000 })).records.map(({ message }) => message)
 const collected = (pod, count) => until(`${count} lines of ${pod}`, () => linesOf(pod).then((lines) => lines.length >= count && lines))
 const event = (reason) => until(reason, async () => (await cluster.client.list('events', { fieldSelector: `reason=${reason}` }))[0])
@@ -68,6 +71,32 @@ await t.test('no line is lost or repeated when actors are killed, and lines outl
   const exported = () => [...sink.documents.values()].filter(({ pod }) => pod === 'counter').map(({ message }) => message)
   await until('the export', () => exported().length >= lines.length)
   t.same(exported().sort(), lines.sort())
+})
+
+await t.test('pods that come and go while the collector is down are collected, once and by uid', async (t) => {
+  await runPod('forced', 'trap "echo last; exit" TERM; echo first; sleep 99 & wait')
+  await collected('forced', 1)
+  const fault = await cluster.chaos.inject({ type: 'partition', a: ['logs-addon'], b: ['apiserver'] })
+  await cluster.kill('logs-addon')
+  const uids = []
+  for (const word of ['one', 'two']) {
+    await runPod('brief', `echo ${word}`)
+    uids.push((await cluster.waitFor('pod/brief', 'Succeeded')).metadata.uid)
+    await cluster.client.delete('pod/brief')
+    await until('the kubelet retains it', async () => (await retained()).includes(uids.at(-1)))
+    if (word === 'one') await cluster.kill('kubelet-node-1')
+  }
+  await cluster.client.delete('pod/forced', { gracePeriodSeconds: 0 })
+  await cluster.chaos.heal(fault.id)
+  await Promise.all([collected('brief', 2), collected('forced', 2)])
+  await cluster.kill('logs-addon')
+  await runPod('brief', 'echo three')
+  t.same(await collected('brief', 3), ['one', 'two', 'three'])
+  t.same(await linesOf('forced'), ['first', 'last'])
+  t.match(
+    (await cluster.logs.search({ pod: 'brief' })).records,
+    uids.map((uid) => ({ uid, labels: { app: 'brief' } })),
+  )
 })
 
 await t.test("collection pauses for the user's collector, and then catches up across a container restart", async (t) => {

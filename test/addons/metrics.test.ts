@@ -39,6 +39,8 @@ await t.test('usage follows the script in the annotations', async (t) => {
     node: { cpu: { usageNanoCores: 705e6 }, fs: { capacityBytes: 100 * 2 ** 30 } },
     pods: [{ podRef: { name: 'web' }, memory: { workingSetBytes: 2 ** 27 } }],
   })
+  const { node, pods } = (await kubelet('stats/summary?only_cpu_and_memory=true')).body
+  t.same([node.fs, Object.keys(pods[0])], [undefined, ['podRef', 'startTime', 'containers', 'cpu', 'memory']])
 })
 
 await t.test('an invalid script gives an event, and a new pod has metrics at once', async (t) => {

@@ -13,7 +13,7 @@ t.setTimeout(300_000)
 const [one, two] = await Promise.all([startHost('one'), startHost('two')])
 t.teardown(() => Promise.all([one.kill(), two.kill()]))
 const [cluster, containerd] = await Promise.all([
-  startCluster(t, { advertiseAddress: bridgeAddress, replicas: 1 }),
+  startCluster(t, { advertiseAddress: bridgeAddress, replicas: 1, addons: 'all' }),
   startContainerd(two),
   startContainerd(one),
 ])
@@ -54,6 +54,32 @@ await t.test('Services and DNS work from pods, hosts and outside', async (t) => 
   t.equal(await (await fetch(`http://${one.address}:${ports[0].nodePort}`)).text(), 'b', 'NodePort of the other node')
   t.equal(await sh('a', 'nc -w 5 $KUBERNETES_SERVICE_HOST 443 -e true && printf open'), 'open')
   t.equal((await api.request('GET', '/api/v1/namespaces/default/services/b:80/proxy/')).text, 'b', 'the API server reaches pods')
+})
+
+await t.test('the add-ons work with joined nodes', async (t) => {
+  const backend = { service: { name: 'b', port: { number: 80 } } }
+  const brief = webPod('brief', 'two')
+  brief.spec.restartPolicy = 'Never'
+  brief.spec.containers[0].command = ['echo', 'hello']
+  const fault = await cluster.chaos.inject({ type: 'partition', a: ['logs-addon'], b: ['apiserver'] })
+  await cluster.apply([
+    brief,
+    { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'b' }, spec: { defaultBackend: backend } },
+  ])
+  await cluster.waitFor('pod/brief', 'Succeeded')
+  await cluster.delete(brief)
+  await cluster.chaos.heal(fault.id)
+  t.match(await until('the log', async () => (await cluster.logs.search({ pod: 'brief' })).records[0]), { message: 'hello', node: 'two' })
+
+  const { body } = await api.request('GET', '/apis/metrics.k8s.io/v1beta1/namespaces/default/pods/b')
+  t.match(body.containers[0].usage.memory, /^[1-9]\d*[KM]i$/)
+  await sh('b', 'dd if=/dev/zero of=/dev/shm/cache bs=1M count=8')
+  const { memory } = (await api.request('GET', '/api/v1/nodes/two/proxy/stats/summary')).body.pods[0]
+  t.ok(memory.rssBytes > 0 && memory.usageBytes - memory.rssBytes > 7e6, 'files count as usage, but not as RSS', memory)
+
+  const { status } = await cluster.waitFor('ingress/b', ({ status }) => status.loadBalancer.ingress)
+  const [{ ip, ports }] = status.loadBalancer.ingress
+  t.equal(await (await fetch(`http://${ip}:${ports[0].port}`)).text(), 'b')
 })
 
 await t.test("traffic that leaves the cluster has the node's address", async (t) => {

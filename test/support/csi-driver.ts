@@ -24,7 +24,11 @@ const makeDevice = (path) => void (existsSync(path) || execFileSync('mknod', [pa
 
 const handlers = {
   GetInfo: () => ({ type: 'CSIPlugin', name: 'csi.test', endpoint, versions: ['1.0.0'] }),
-  NodeGetInfo: () => ({ nodeId: 'id-1', maxVolumes: 7, topology: { segments: { 'csi.test/rack': 'r1' } } }),
+  NodeGetInfo: () => ({
+    nodeId: 'id-1',
+    maxVolumes: existsSync('/data/limit') ? Number(readFileSync('/data/limit', 'utf8')) : 7,
+    topology: { segments: { 'csi.test/rack': 'r1' } },
+  }),
   NodeGetCapabilities: () => ({ capabilities: [nodeCapabilities.stage, nodeCapabilities.expand].map((type) => ({ rpc: { type } })) }),
   NodeStageVolume: ({ volumeId, stagingPath }) => bind(`/data/${volumeId}`, stagingPath),
   NodePublishVolume: ({ volumeId, stagingPath, targetPath, capability }) =>

@@ -3,6 +3,7 @@ import { CodedError } from '../../base/errors.js'
 import { getOwn } from '../../base/records.js'
 import type { ClusterOptions } from '../../cluster/options.js'
 import type { AddonDefinition } from './definition.js'
+import { isAddonEnabled, namesOf } from './names.js'
 
 export interface SelectedAddon {
   readonly definition: AddonDefinition
@@ -19,12 +20,10 @@ export function selectAddons(
   { addons, addonOptions }: Pick<ClusterOptions, 'addons' | 'addonOptions'>,
 ): SelectedAddon[] {
   const known = catalog.map(({ name }) => name)
-  const list = String(addons || 'none')
-  const names = list === 'none' ? [] : list.split(/[\s,]+/).filter(Boolean)
-  for (const name of names)
+  for (const name of namesOf(addons))
     if (name !== 'all' && !known.includes(name))
       refuse('addons', `unknown add-on ${JSON.stringify(name)}. Use all, none, or a list of: ${known.join(', ')}`)
-  const enabled = catalog.filter(({ name }) => names.includes(name) || names.includes('all'))
+  const enabled = catalog.filter(({ name }) => isAddonEnabled(addons, name))
   for (const name of Object.keys(addonOptions || {}))
     if (!enabled.some((one) => one.name === name))
       refuse('addonOptions', `there are options for ${JSON.stringify(name)}, which is not an enabled add-on`)

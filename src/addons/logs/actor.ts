@@ -36,13 +36,13 @@ export const logsActor: Behaviour<LogsProtocol, LogsConfig, LogsPorts> = {
     await exporter?.resume()
     if (exporter) context.spawn('export', () => exporter.run())
     const collector = new Collector({ context, transport, store }, events)
-    context.spawn('collect', () => collector.start(client))
+    context.spawn('collect', () => collector.run(client))
     const search = new LogSearch(store)
     const inOrder = createLimiter(1)
     let searches = 0
     return {
       calls: {
-        idle: () => searches === 0 && collector.tails.size === 0 && !exporter?.pending && !context.faults?.any?.(),
+        idle: () => searches === 0 && collector.isIdle && !exporter?.pending && !context.faults?.any?.(),
         append: ({ session, lines }) => inOrder(() => appendActorLines(store, `actors/${session}`, lines)),
       },
       streams: {

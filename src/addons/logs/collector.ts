@@ -1,12 +1,18 @@
 /** Keeps a tail on every container that has started, unless the user has installed a log collector. */
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
+import { sleep } from '../../base/clock.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import { type ApiObject, daemonSets, keyOf, nodes, pods } from '../../client/resources.js'
+import { transportAnnotation } from '../../node/kubelet/protocol.js'
 import { createLimiter } from '../framework/limiter.js'
-import { ContainerTail, streamOf, type TailParts } from './container-tail.js'
+import { ContainerTail, containerOf, type TailParts } from './container-tail.js'
+import { parseStream, streamOf } from './copy.js'
+import { DeletedPods } from './deleted-pods.js'
 
+/** Finds pods that came and went while the watch was broken. */
+const recheckMs = 60_000
 const collectorLabel = 'troupe.dev/log-collector'
 const knownCollectors = /^(fluent-bit|fluentd|filebeat|promtail|vector)(-logging|-elasticsearch)?$/
 
@@ -26,36 +32,66 @@ export class Collector {
   replacedBy: string | undefined
   readonly #parts: TailParts
   readonly #events: EventRecorder
+  readonly #deleted: DeletedPods
+  /** The uids of pods that are in the API or still have a tail. */
+  readonly #followed = new Set<string | undefined>()
   #nodes: Informer<ApiObject> | undefined
+  #hasStarted = false
 
   constructor(parts: Pick<TailParts, 'context' | 'transport' | 'store'>, events: EventRecorder) {
-    const isSimulated = (node: string): boolean =>
-      this.#nodes?.cache.get(node)?.metadata.annotations?.['troupe.dev/runtime-level'] === 'simulated'
-    this.#parts = { ...parts, isSimulated, limit: createLimiter(32) }
+    const annotation = (node: string, key: string): string | undefined => this.#nodes?.cache.get(node)?.metadata.annotations?.[key]
+    this.#parts = {
+      ...parts,
+      isSimulated: (node) => annotation(node, 'troupe.dev/runtime-level') === 'simulated',
+      isTroupeNode: (node) => annotation(node, transportAnnotation) !== undefined,
+      limit: createLimiter(32),
+    }
+    this.#deleted = new DeletedPods({
+      ...this.#parts,
+      isFollowed: (uid) => this.#followed.has(uid),
+      isPaused: () => Boolean(this.replacedBy),
+    })
     this.#events = events
   }
 
-  async start(client: Client): Promise<void> {
-    const { context, store } = this.#parts
+  get isIdle(): boolean {
+    return this.#hasStarted && this.tails.size === 0 && this.#deleted.isIdle
+  }
+
+  async run(client: Client): Promise<void> {
+    const { context } = this.#parts
     const podInformer = createInformer(context, client, pods)
     const setInformer = createInformer(context, client, daemonSets, { select: { metadataOnly: true } })
     this.#nodes = createInformer(context, client, nodes, { select: { metadataOnly: true } })
     const informers = [podInformer, setInformer, this.#nodes]
     for (const informer of informers) context.spawn(`watch ${informer.resource.resource}`, () => informer.run())
     await Promise.all(informers.map((informer) => informer.synced()))
-    const uids = new Set(podInformer.cache.list().map(({ metadata }) => metadata.uid))
-    for (const stream of store.cursors.keys())
-      if (stream.startsWith('pod/') && !uids.has(stream.split('/')[1])) store.cursors.delete(stream)
+    for (const { metadata } of podInformer.cache.list()) this.#followed.add(metadata.uid)
     const check = (): void => {
       const replacement = setInformer.cache.list().find(isCollector)
       const key = replacement && keyOf(replacement)
       if (key === this.replacedBy) return
       this.replacedBy = key
       if (replacement) this.#giveWayTo(replacement)
-      else for (const pod of podInformer.cache.list()) this.#observe(pod)
+      else {
+        for (const pod of podInformer.cache.list()) this.#observe(pod)
+        this.#checkAllNodes()
+      }
     }
     setInformer.addHandler({ add: check, update: check, delete: check })
     podInformer.addHandler({ add: (pod) => this.#observe(pod), update: (_, pod) => this.#observe(pod), delete: (pod) => this.#forget(pod) })
+    this.#hasStarted = true
+    while (!context.signal.aborted) {
+      this.#checkAllNodes()
+      await sleep(context.clock, recheckMs, context.signal).catch(() => {})
+    }
+  }
+
+  /** Includes nodes that are gone, whose cursors are then removed. */
+  #checkAllNodes(): void {
+    const known = (this.#nodes?.cache.list() ?? []).map(({ metadata }) => metadata.name)
+    const withCursors = [...this.#parts.store.cursors.keys()].flatMap((stream) => parseStream(stream)?.node ?? [])
+    for (const node of new Set([...known, ...withCursors])) this.#deleted.check(node)
   }
 
   #giveWayTo({ metadata }: ApiObject): void {
@@ -67,11 +103,12 @@ export class Collector {
   }
 
   #observe(pod: Pod): void {
+    this.#followed.add(pod.metadata.uid)
     if (this.replacedBy) return
     for (const status of containersOf(pod).filter(
       ({ containerID, state, lastState }) => containerID && (!state?.waiting || lastState?.terminated),
     )) {
-      const stream = streamOf(pod, status.name)
+      const stream = streamOf(containerOf(pod, status.name))
       const tail = this.tails.get(stream) ?? new ContainerTail(this.#parts, pod, status)
       this.tails.set(stream, tail)
       tail.update(pod, status)
@@ -79,11 +116,12 @@ export class Collector {
   }
 
   #forget(pod: Pod): void {
-    for (const stream of containersOf(pod).map(({ name }) => streamOf(pod, name)))
-      this.#parts.context.spawn('drain a log', async () => {
-        await this.tails.get(stream)?.end(true)
-        this.tails.delete(stream)
-        this.#parts.store.cursors.delete(stream)
-      })
+    const streams = containersOf(pod).map(({ name }) => streamOf(containerOf(pod, name)))
+    this.#parts.context.spawn("drain a pod's logs", async () => {
+      await Promise.all(streams.map((stream) => this.tails.get(stream)?.end(true)))
+      for (const stream of streams) this.tails.delete(stream)
+      this.#followed.delete(pod.metadata.uid)
+      if (pod.spec?.nodeName) this.#deleted.check(pod.spec.nodeName)
+    })
   }
 }

@@ -1,22 +1,11 @@
-/** Copies one container's log, across its restarts, from the API's pods/log to the store. */
-import { formatTime } from '../../api/meta/time.js'
+/** Keeps copying one container's log, across its restarts and failed requests. */
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
 import { createBackoff } from '../../client/backoff.js'
-import { pathOf, pods } from '../../client/resources.js'
-import type { Transport } from '../../client/transport.js'
-import type { Context } from '../../kernel/context.js'
-import type { Limiter } from '../framework/limiter.js'
-import { LineReader } from './line-reader.js'
-import type { Line, LogStore } from './log-store.js'
+import { type Container, type CopyParts, copyLog } from './copy.js'
 
-export interface TailParts {
-  readonly context: Context
-  readonly transport: Transport
-  readonly store: LogStore
-  /** Limits the requests that are being opened. */
-  readonly limit: Limiter
+export interface TailParts extends CopyParts {
   isSimulated(node: string): boolean
 }
 
@@ -25,13 +14,16 @@ const drainMs = 60_000
 /** Shorter failures are normal while a kubelet restarts. */
 const quietFailures = 6
 
-export const streamOf = (pod: Pod, container: string): string => `pod/${pod.metadata.uid}/${container}`
+export function containerOf({ metadata, spec }: Pod, container: string): Container {
+  const { namespace = '', name: pod, uid = '', labels = {} } = metadata
+  return { namespace, pod, uid, container, node: spec?.nodeName ?? '', labels }
+}
+
 const runOf = ({ containerID, restartCount, state }: ContainerStatus): string =>
   `${containerID} ${restartCount} ${Object.keys(state ?? {})}`
 
 export class ContainerTail {
   readonly #parts: TailParts
-  readonly #stream: string
   #pod: Pod
   #status: ContainerStatus
   /** The state of the container in which its log was last read to the end. */
@@ -46,7 +38,6 @@ export class ContainerTail {
     this.#parts = parts
     this.#pod = pod
     this.#status = status
-    this.#stream = streamOf(pod, status.name)
   }
 
   update(pod: Pod, status: ContainerStatus): void {
@@ -96,55 +87,9 @@ export class ContainerTail {
     this.#isWaiting = false
   }
 
-  /** The current run is opened first and read last, so a restart between the two requests cannot skip a run. */
-  async #copy(follow: boolean): Promise<void> {
+  #copy(follow: boolean): Promise<void> {
     this.#attempt = new AbortController()
-    try {
-      const [current, previous] = await this.#parts.limit(
-        async () => [await this.#open({ follow: String(follow) }), await this.#open({ previous: 'true' })] as const,
-      )
-      if (current.status !== 200) throw new Error(`HTTP status ${current.status}`)
-      // 400: there is no previous run. 404: the pod has just been deleted.
-      if (![200, 400, 404].includes(previous.status)) throw new Error(`HTTP status ${previous.status}`)
-      if (previous.status === 200) await this.#store(previous.chunks)
-      else for await (const _ of previous.chunks);
-      await this.#store(current.chunks)
-    } finally {
-      this.#attempt.abort()
-    }
-  }
-
-  #open(options: Readonly<Record<string, string>>): ReturnType<Transport['open']> {
-    const { namespace, name } = this.#pod.metadata
-    const cursor = this.#parts.store.cursors.get(this.#stream)
-    // With a sinceTime, Troupe's kubelet includes rotated files.
-    const sinceTime = formatTime(cursor ? Date.parse(cursor[0]) : 0)
-    const query = new URLSearchParams({ container: this.#status.name, timestamps: 'true', sinceTime, ...options })
-    return this.#parts.transport.open(
-      { method: 'GET', path: `${pathOf(pods, namespace, name, 'log')}?${query}` },
-      { signal: this.#attempt.signal },
-    )
-  }
-
-  async #store(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const reader = new LineReader(this.#parts.store.cursors.get(this.#stream))
-    for await (const chunk of chunks) await this.#append(reader.feed(chunk))
-    await this.#append(reader.end())
-  }
-
-  async #append(lines: readonly Line[]): Promise<void> {
-    this.#attempt.signal.throwIfAborted()
-    if (lines.length === 0) return
-    const { namespace = '', name: pod, uid = '', labels = {} } = this.#pod.metadata
-    const origin = {
-      source: 'pod',
-      namespace,
-      pod,
-      uid,
-      container: this.#status.name,
-      node: this.#pod.spec?.nodeName ?? '',
-      labels,
-    } as const
-    await this.#parts.store.append({ stream: this.#stream, origin, lines })
+    const isMirror = 'kubernetes.io/config.mirror' in (this.#pod.metadata.annotations ?? {})
+    return copyLog(this.#parts, () => containerOf(this.#pod, this.#status.name), { follow, isMirror, attempt: this.#attempt })
   }
 }

@@ -4,6 +4,12 @@ import { lineLengthMax } from './protocol.js'
 
 const timestampPattern = /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)(?= )/
 
+/** containerd writes local time, and leaves out trailing zeros. Date.parse() keeps only milliseconds. */
+function isEarlier(a: string, b: string): boolean {
+  const fraction = (timestamp: string): number => Number(/\.\d+/.exec(timestamp)?.[0] ?? 0)
+  return (Date.parse(a) - Date.parse(b) || fraction(a) - fraction(b)) < 0
+}
+
 export class LineReader {
   readonly #decoder = new TextDecoder()
   #skipThrough: Cursor | undefined
@@ -46,7 +52,7 @@ export class LineReader {
     const ordinal = timestamp === this.#last[0] ? this.#last[1] + 1 : 0
     this.#last = [timestamp, ordinal]
     const skip = this.#skipThrough
-    if (skip && (timestamp < skip[0] || (timestamp === skip[0] && ordinal <= skip[1]))) return []
+    if (skip && (isEarlier(timestamp, skip[0]) || (timestamp === skip[0] && ordinal <= skip[1]))) return []
     this.#skipThrough = undefined
     return [[timestamp, ordinal, this.#isMidLine ? text : text.slice(timestamp.length + 1)]]
   }

@@ -60,7 +60,6 @@ export const gatesWithoutEffect: Readonly<Record<string, ReadonlySet<string>>> =
   'Any pod may use an image that is already in the store': words('KubeletEnsureSecretPulledImages'),
   'No credential provider or device plugins': words(`KubeletServiceAccountTokenForCredentialProviders
     ResourceHealthStatus ResourceHealthStatusMessage`),
-  'The volume limit of a CSI driver is read only when it registers': words('MutableCSINodeAllocatableCount'),
   'Client certificates do not carry a user uid': words('AllowParsingUserUIDFromCertAuth'),
   'No systemd integration': words('GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority SystemdWatchdog'),
   'No SELinux labelling': words('SELinuxChangePolicy SELinuxMountReadWriteOncePod'),

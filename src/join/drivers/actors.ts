@@ -22,13 +22,22 @@ export interface NodePlan extends CredentialsOwner {
 
 function nodeTree({ settings, profile, kubelet, ca, nodeIp, podCidr, socket, dataDir }: NodePlan): SupervisorSpec {
   const { name, runtime } = settings
-  const { podSubnet, serviceSubnet, nodeLocalDns, dns } = profile
+  const { podSubnet, serviceSubnet, nodeLocalDns, dns, retainsLogs } = profile
   const kubeconfig = kubeconfigIn(dataDir)
   const common = { node: name, nodeIp, runtime, kubeconfig }
   const pem = servingFileIn(dataDir)
   const server = { address: nodeIp, port: settings.kubeletPort, clientCa: ca, certificateFile: pem, keyFile: pem }
   const actors: WorkerSpec[] = [
-    worker('kubelet', `kubelet-${name}`, { ...common, ...dns, ...kubelet, podCidr, socket, server, directory: join(dataDir, 'kubelet') }),
+    worker('kubelet', `kubelet-${name}`, {
+      ...common,
+      ...dns,
+      ...kubelet,
+      podCidr,
+      socket,
+      server,
+      retainsLogs,
+      directory: join(dataDir, 'kubelet'),
+    }),
   ]
   const host = { podCidr, podSubnet, serviceSubnet, ownsPodNetwork: settings.cniConfDir !== undefined }
   if (settings.hasProxy)

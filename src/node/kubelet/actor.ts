@@ -39,6 +39,7 @@ import { PodManager } from './pod-manager.js'
 import { isStaticPod } from './pod-state.js'
 import type { Prober } from './probes.js'
 import type { KubeletProtocol } from './protocol.js'
+import { RetainedLogs } from './retained-logs.js'
 import { type KubeletInstance, type Listen, withServer } from './server.js'
 import { createStaticPods, type ReadManifests, type StaticPods } from './static-pods.js'
 import { kubeletStreams, type StreamParts, streamingUrlOf } from './streams.js'
@@ -134,6 +135,7 @@ function begin(
     objects,
     attachments,
     csi,
+    retainedLogs: config.retainsLogs ? new RetainedLogs({ context, config, ...given }) : undefined,
     tokens,
     certificates: createPodCertificates({ context, client, objects, recorder, node: registration.node, createKey: createPodKey }),
     addresses: { ...pool, ...(mutated(config.mutants, 'addresses-forgotten') ? { take: () => {} } : {}) },
@@ -211,7 +213,7 @@ function begin(
     return {}
   }
   const http = createHttpApi(parts, () => workers().map(({ state }) => state))
-  const streamParts: StreamParts = { ...parts, find: (namespace, name) => manager?.find(namespace, name) }
+  const streamParts: StreamParts = { ...parts, find: (namespace, name, uid) => manager?.find(namespace, name, uid) }
   return {
     calls: {
       http: ({ path }: { path: string }) => http(path),
@@ -240,14 +242,15 @@ function begin(
 
 /** Removes the sandboxes and directories of pods that this node no longer has. */
 async function removeOrphans(
-  { runtime, volumes, csi, config }: KubeletParts,
+  { runtime, volumes, csi, config, retainedLogs }: KubeletParts,
   found: RuntimeState,
   isKnown: (uid: string) => boolean,
 ): Promise<void> {
   for (const sandbox of found.sandboxes) if (!isKnown(sandbox.config.uid)) await runtime.removeSandbox(sandbox.id)
   csi?.removeOrphans(isKnown)
   const isInUse = (uid: string) => isKnown(uid) || csi?.holds(uid)
-  for (const parent of [`${config.directory}/pods`, `${config.directory}/logs`])
+  await retainedLogs?.synchronize(isKnown)
+  for (const parent of [`${config.directory}/pods`, ...(retainedLogs ? [] : [`${config.directory}/logs`])])
     for (const name of await volumes.list(parent))
       if (!isInUse(name.slice(name.lastIndexOf('_') + 1))) await volumes.remove(`${parent}/${name}`)
 }

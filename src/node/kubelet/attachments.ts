@@ -8,6 +8,11 @@ import type { PodState } from './pod-state.js'
 
 const attachTimeoutMs = 120_000
 const pollMs = { first: 25, max: 1_000 }
+/** The gRPC status code. */
+const resourceExhausted = 8
+
+/** Fails the pod, so that its controller creates one that can go to another node. */
+export class AttachLimitError extends Error {}
 
 interface AttachmentParts {
   readonly context: Context
@@ -43,8 +48,11 @@ export class Attachments {
     this.#parts.changed()
   }
 
-  /** Marks the volume as in use until release(), and waits for it to be attached. Returns the attacher's metadata. */
-  async acquire(state: PodState, volume: CsiVolumeId): Promise<Readonly<Record<string, string>>> {
+  /**
+   * Marks the volume as in use until release(), and waits for it to be attached. Returns the attacher's metadata. With `onLimit`, a node
+   * that has no room for the volume ends the wait: it is called, and AttachLimitError is thrown.
+   */
+  async acquire(state: PodState, volume: CsiVolumeId, onLimit?: () => Promise<void>): Promise<Readonly<Record<string, string>>> {
     const { context, client, node, changed } = this.#parts
     const name = uniqueVolumeName(volume)
     const uid = state.pod.metadata.uid ?? ''
@@ -53,6 +61,10 @@ export class Attachments {
     const deadline = context.clock.monotonic() + attachTimeoutMs
     for (let pauseMs = pollMs.first; !(await this.#isAttached(name)); pauseMs = Math.min(2 * pauseMs, pollMs.max)) {
       if (state.ending) throw new Error('the pod was stopped before the volume was attached')
+      if (onLimit && (await this.#isExhausted(volume))) {
+        await onLimit()
+        throw new AttachLimitError(`Node has reached its volume attachment limit, rejecting pod. unattached volumes=[${name}]`)
+      }
       if (context.clock.monotonic() > deadline) throw new Error(`timed out waiting for ${name} to be attached to node "${node}"`)
       await sleep(context.clock, pauseMs, context.signal)
     }
@@ -62,6 +74,13 @@ export class Attachments {
   /** Call once the pod's containers have stopped and its volumes are unmounted. */
   release(podUid: string): void {
     if (this.#used.delete(podUid)) this.#parts.changed()
+  }
+
+  async #isExhausted(volume: CsiVolumeId): Promise<boolean> {
+    const { client, node } = this.#parts
+    // Until the VolumeAttachment exists, the Node authorizer refuses the request.
+    const attachment = await client.get(volumeAttachments, attachmentName(volume, node)).catch(() => undefined)
+    return attachment?.status?.attachError?.errorCode === resourceExhausted && !attachment.metadata.deletionTimestamp
   }
 
   async #isAttached(volume: string): Promise<boolean> {

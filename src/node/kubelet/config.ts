@@ -41,6 +41,8 @@ export interface KubeletConfig {
   readonly allowedUnsafeSysctls?: readonly string[]
   /** The longest delay between restarts of a crashing container. Default 300 s. */
   readonly maxRestartDelayMs?: number
+  /** Keeps deleted pods' logs for a while (retained-logs.ts). */
+  readonly retainsLogs?: boolean | undefined
   /** Feature gates that are on though they are off by default. */
   readonly gatesOn?: readonly string[]
   /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */

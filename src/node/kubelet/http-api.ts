@@ -4,13 +4,14 @@ import { metricsContentType } from '../../telemetry/metrics.js'
 import { nodeLogs } from './node-logs.js'
 import type { KubeletParts } from './parts.js'
 import type { PodState } from './pod-state.js'
-import type { NodeAnswer } from './protocol.js'
+import { type NodeAnswer, retainedLogsPath } from './protocol.js'
 import { cadvisorMetrics, resourceMetrics, statsSummary } from './stats.js'
 import { UsageMeter } from './usage-meter.js'
 
 const healthPaths: ReadonlySet<string> = new Set(['/healthz', '/healthz/ping', '/healthz/log', '/healthz/syncloop'])
+const notFound: NodeAnswer = { status: 404, contentType: 'text/plain; charset=utf-8', body: '404 page not found\n' }
 
-/** Answers a GET of `path`, without its query. */
+/** Answers a GET of a path with its query. */
 export function createHttpApi(parts: KubeletParts, states: () => readonly PodState[]): (path: string) => Promise<NodeAnswer> {
   const { context, config } = parts
   const present = (): PodState[] => states().filter(({ gone }) => !gone)
@@ -20,8 +21,11 @@ export function createHttpApi(parts: KubeletParts, states: () => readonly PodSta
   const runningPods = context.metrics.gauge('kubelet_running_pods', 'Number of pods that have a running pod sandbox')
   const runningContainers = context.metrics.gauge('kubelet_running_containers', 'Number of containers currently running')
   const running = (): Pod[] => pods().filter(({ status }) => status?.phase === 'Running')
-  return async (path) => {
+  return async (target) => {
+    const [path = ''] = target.split('?', 1)
+    const query = new URLSearchParams(target.slice(path.length + 1))
     if (healthPaths.has(path)) return answer('text/plain; charset=utf-8', 'ok')
+    if (path.startsWith(retainedLogsPath)) return retained(parts, states(), path.slice(retainedLogsPath.length))
     if (path.startsWith('/logs/')) return nodeLogs(parts, states(), path)
     switch (path.replace(/(.)\/$/, '$1')) {
       case '/pods':
@@ -46,11 +50,19 @@ export function createHttpApi(parts: KubeletParts, states: () => readonly PodSta
       case '/metrics/cadvisor':
         return answer(metricsContentType, cadvisorMetrics(await meter.measure()))
       case '/stats/summary':
-        return json(await statsSummary(parts, await meter.measure()))
+        return json(await statsSummary(parts, await meter.measure(), query.get('only_cpu_and_memory') !== 'true'))
       default:
-        return { status: 404, contentType: 'text/plain; charset=utf-8', body: '404 page not found\n' }
+        return notFound
     }
   }
+}
+
+function retained({ retainedLogs }: KubeletParts, states: readonly PodState[], uid: string): NodeAnswer {
+  if (!retainedLogs) return notFound
+  const index = retainedLogs.index(states)
+  if (!index) return { ...notFound, status: 503, body: 'The kubelet is starting\n' }
+  const found = uid ? retainedLogs.get(uid)?.pod : index
+  return found ? json(found) : notFound
 }
 
 function listOf(items: readonly Pod[]): object {

@@ -13,6 +13,7 @@ import type { ObjectCache } from './object-cache.js'
 import type { PodCertificates } from './pod-certificates.js'
 import type { PodState, ResizeRefusal } from './pod-state.js'
 import type { Prober } from './probes.js'
+import type { RetainedLogs } from './retained-logs.js'
 import type { TokenSource } from './tokens.js'
 import type { Volumes } from './volumes.js'
 
@@ -25,6 +26,8 @@ export interface KubeletParts {
   readonly attachments: Attachments
   /** Present on nodes that can run CSI drivers. */
   readonly csi: CsiMounts | undefined
+  /** Present when the cluster runs the logs add-on. */
+  readonly retainedLogs: RetainedLogs | undefined
   readonly prober: Prober
   readonly recorder: EventRecorder
   readonly objects: ObjectCache

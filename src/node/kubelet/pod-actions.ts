@@ -5,6 +5,7 @@ import { sleep } from '../../base/clock.js'
 import { codeOf, messageOf } from '../../base/errors.js'
 import { clusterTrustBundles, configMaps, endpoints, persistentVolumeClaims, persistentVolumes, secrets } from '../../client/resources.js'
 import type { PulledImage, Runtime, Container as RuntimeContainer, RuntimeInfo } from '../runtime/runtime.js'
+import { AttachLimitError } from './attachments.js'
 import { runsContainers } from './config.js'
 import { containerConfig } from './container-config.js'
 import { inKubeletDirectory } from './csi/host.js'
@@ -13,7 +14,7 @@ import { ensureImage } from './image-pull.js'
 import { refuseFailedPod } from './injected-faults.js'
 import type { KubeletParts } from './parts.js'
 import { describeUnsupported, hasFeature, unsupportedFields } from './pod-fields.js'
-import { containerReference, containerSpec, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
+import { containerReference, containerSpec, isStaticPod, type PodAction, type PodEvent, type PodState, podReference } from './pod-state.js'
 import { runHandler } from './probes.js'
 import { allocatedPod, allocatedSpec } from './resize.js'
 import { widenSandbox } from './resize-actions.js'
@@ -98,6 +99,7 @@ export async function setUpVolumes(
       const byDriver = content.type === 'csi' ? await parts.csi?.setUp(state, volume, content.persistent) : undefined
       ground.places.set(volume.name, byDriver ?? (await placeVolume(parts, state, ground, volume, content)))
     } catch (error) {
+      if (error instanceof AttachLimitError) throw error
       failures.push(`MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(error)}`)
     }
   }
@@ -337,9 +339,12 @@ export async function cleanUp(parts: KubeletParts, state: PodState, ground: PodG
   parts.certificates.forget(state.pod.metadata.uid ?? '')
 }
 
-/** Nothing of the pod remains on this node. */
+/** Nothing of the pod remains on this node, except logs that are retained. */
 export async function removeTraces(parts: KubeletParts, state: PodState): Promise<void> {
+  // A static pod can return with the same uid, and must then start with empty logs.
+  const retained = isStaticPod(state.pod) ? undefined : parts.retainedLogs
+  if (retained) await retained.add(state, logDirectory(parts, state))
   const { sandboxes } = await parts.runtime.list()
   for (const { id, config } of sandboxes) if (config.uid === state.pod.metadata.uid) await parts.runtime.removeSandbox(id)
-  await parts.runtime.removeLogs(logDirectory(parts, state))
+  if (!retained) await parts.runtime.removeLogs(logDirectory(parts, state))
 }

@@ -103,7 +103,8 @@ function applySpec(state: PodState, pod: PodState['pod'], now: number, actions: 
   state.pod = pod
   state.containers = recordsOf(pod, state.containers)
   if (pod.metadata.deletionTimestamp) {
-    const graceMs = Number(pod.metadata.deletionGracePeriodSeconds ?? 30) * 1000
+    // Even a force-deleted pod gets its stop signal and a second (pod_workers.go, calculateEffectiveGracePeriod).
+    const graceMs = Math.max(1, Number(pod.metadata.deletionGracePeriodSeconds ?? 30)) * 1000
     end(state, now, { type: 'deleted', reason: '', message: '', graceMs })
     return
   }
@@ -284,7 +285,7 @@ function queueRestart(state: PodState, record: ContainerRecord, exit: Terminatio
   record.last = exit
   record.exit = undefined
   record.restartAnyway = false
-  record.retryAt = exit.finishedAt + record.backoffMs
+  record.retryAt = Math.min(exit.finishedAt, now) + record.backoffMs
   record.restartCount++
   if (record.retryAt > now) {
     record.shown = undefined

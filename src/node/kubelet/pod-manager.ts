@@ -65,8 +65,10 @@ export class PodManager {
     this.remove(uid)
   }
 
-  find(namespace: string, name: string): PodWorker | undefined {
-    return [...this.workers.values()].findLast(({ state: { pod } }) => pod.metadata.name === name && pod.metadata.namespace === namespace)
+  find(namespace: string, name: string, uid?: string): PodWorker | undefined {
+    return [...this.workers.values()].findLast(
+      ({ state: { pod } }) => pod.metadata.name === name && pod.metadata.namespace === namespace && (!uid || pod.metadata.uid === uid),
+    )
   }
 
   /** Deferred resizes that rank higher and now fit get the room first, even if their own retry is not due yet. */

@@ -10,6 +10,8 @@ import { unreachable } from '../../base/assert.js'
 import type { Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Container, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
+import { AttachLimitError } from './attachments.js'
+import { followClockSteps } from './clock-step.js'
 import { devicesRefusal } from './devices.js'
 import type { KubeletParts } from './parts.js'
 import { cleanUp, type PodGround, removeTraces, setUpVolumes, startContainer, stopContainer } from './pod-actions.js'
@@ -77,6 +79,7 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
   const sync = createStatusSync(parts, () => parts.apiPod(state.pod))
   // The previous kubelet may have been starting these. Left alone, they would run beside their replacements.
   const halfStarted = found.containers.filter((each) => each.podUid === pod.metadata.uid && each.state.type === 'created')
+  const adjustDeadlines = followClockSteps(clock, state)
   let timer: Timer | undefined
   let wakeAt = Number.POSITIVE_INFINITY
   let stopped = false
@@ -84,6 +87,7 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
 
   function dispatch(event: PodEvent): void {
     if (stopped) return
+    adjustDeadlines()
     const now = clock.now()
     const actions = advance(state, event, now)
     wakeAt = Number.POSITIVE_INFINITY
@@ -101,9 +105,9 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
     if (wakeAt < Number.POSITIVE_INFINITY && !stopped) timer = clock.after(Math.max(1, wakeAt - now), () => dispatch({ type: 'timer' }))
   }
   /** Runs work whose failure is an event, and lets the state machine go on. */
-  function work(run: () => Promise<PodEvent | undefined>, failed: (message: string) => PodEvent | undefined): void {
+  function work(run: () => Promise<PodEvent | undefined>, failed: (message: string, error: unknown) => PodEvent | undefined): void {
     run()
-      .catch((error: unknown) => failed(messageOf(error)))
+      .catch((error: unknown) => failed(messageOf(error), error))
       .then((event) => event && dispatch(event))
       .catch((error: unknown) => context.crash(error))
   }
@@ -112,7 +116,10 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
       case 'set-up-volumes':
         return work(
           () => setUpVolumes(parts, state, ground).then(() => ({ type: 'volumes-ready' })),
-          (message) => ({ type: 'volumes-failed', message }),
+          (message, error) => {
+            if (error instanceof AttachLimitError) dispatch({ type: 'fail', reason: 'VolumeAttachmentLimitExceeded', message })
+            return { type: 'volumes-failed', message }
+          },
         )
       case 'run-sandbox':
         return work(

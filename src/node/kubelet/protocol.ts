@@ -1,7 +1,7 @@
 /** A kubelet's messages: those of its API, and fault injection. */
 import type { KubeletApiProtocol } from '../../kubelet-api/protocol.js'
 
-export type { NodeAnswer } from '../../kubelet-api/protocol.js'
+export { type NodeAnswer, transportAnnotation } from '../../kubelet-api/protocol.js'
 
 export interface KubeletProtocol extends KubeletApiProtocol {
   calls: KubeletApiProtocol['calls'] & {
@@ -10,4 +10,24 @@ export interface KubeletProtocol extends KubeletApiProtocol {
     /** Kills all containers without reporting it, as a power cut would. The caller then stops the kubelet. */
     powerOff: { params: Record<never, never>; result: Record<never, never> }
   }
+}
+
+/** Serves a RetainedIndex, and with a uid appended a RetainedPod. */
+export const retainedLogsPath = '/logs/deleted/'
+
+/** Pods by uid. */
+export interface RetainedIndex {
+  readonly deleted: readonly string[]
+  /** Includes force-deleted pods whose containers are still stopping. */
+  readonly present: readonly string[]
+}
+
+/** A deleted pod whose logs the kubelet still has. */
+export interface RetainedPod {
+  readonly namespace: string
+  readonly name: string
+  readonly uid: string
+  readonly labels: Readonly<Record<string, string>>
+  /** `run` is the number of the last run, from 0. */
+  readonly containers: readonly { readonly name: string; readonly run: number }[]
 }

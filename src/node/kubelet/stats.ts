@@ -49,25 +49,25 @@ const withTimestamps = (metrics: Metrics, at: number): string => metrics.text().
 const labelsOf = ({ state: { pod } }: PodUsage): Labels => ({ namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name })
 
 /** The Summary of k8s.io/kubelet/pkg/apis/stats/v1alpha1. */
-export async function statsSummary(parts: KubeletParts, node: NodeUsage): Promise<object> {
+export async function statsSummary(parts: KubeletParts, node: NodeUsage, withStorage: boolean): Promise<object> {
   const time = formatTime(node.at)
   const info = await parts.runtime.info()
   const { ephemeralBytes: capacityBytes, availableEphemeralBytes: availableBytes = capacityBytes } = info
   const disk = (usedBytes: number) => ({ time, availableBytes, capacityBytes, usedBytes })
-  const cpuAndMemory = ({ cpuNanoseconds, nanoCores, memoryBytes }: Usage, availableMemory?: number) => ({
+  const cpuAndMemory = ({ cpuNanoseconds, nanoCores, memoryBytes, usageBytes, rssBytes }: Usage, availableMemory?: number) => ({
     cpu: { time, usageNanoCores: nanoCores, usageCoreNanoSeconds: cpuNanoseconds },
-    memory: { time, availableBytes: availableMemory, usageBytes: memoryBytes, workingSetBytes: memoryBytes, rssBytes: memoryBytes },
+    memory: { time, availableBytes: availableMemory, usageBytes, workingSetBytes: memoryBytes, rssBytes },
   })
   const podStats = async (pod: PodUsage) => {
     const { metadata, status } = pod.state.pod
-    const storage = await storageUsage(parts, pod.state)
+    const storage = withStorage ? await storageUsage(parts, pod.state) : undefined
     return {
       podRef: { name: metadata.name, namespace: metadata.namespace, uid: metadata.uid },
       startTime: status?.startTime,
       containers: pod.containers.map((one) => ({ name: one.name, startTime: formatTime(one.startedAt), ...cpuAndMemory(one) })),
       ...cpuAndMemory(pod),
-      volume: storage.volumes.map(({ name, bytes, onDisk }) => ({ name, ...(onDisk ? disk(bytes) : { time, usedBytes: bytes }) })),
-      'ephemeral-storage': disk(storage.total),
+      volume: storage?.volumes.map(({ name, bytes, onDisk }) => ({ name, ...(onDisk ? disk(bytes) : { time, usedBytes: bytes }) })),
+      'ephemeral-storage': storage && disk(storage.total),
     }
   }
   const startTime = formatTime(node.startedAt)
@@ -77,7 +77,7 @@ export async function statsSummary(parts: KubeletParts, node: NodeUsage): Promis
       systemContainers: [{ name: 'pods', startTime, ...cpuAndMemory(node) }],
       startTime,
       ...cpuAndMemory(node, info.availableMemoryBytes ?? Math.max(0, info.memoryBytes - node.memoryBytes)),
-      fs: disk(capacityBytes - availableBytes),
+      fs: withStorage ? disk(capacityBytes - availableBytes) : undefined,
     },
     pods: await Promise.all(node.pods.map(podStats)),
   }

@@ -14,7 +14,7 @@ import { badRequest, type PodWorker } from './pod-worker.js'
 import type { KubeletProtocol } from './protocol.js'
 
 export interface StreamParts extends KubeletParts {
-  find(namespace: string, name: string): PodWorker | undefined
+  find(namespace: string, name: string, uid?: string): PodWorker | undefined
 }
 
 /** The handlers of the kubelet's streams. */
@@ -69,8 +69,8 @@ function readySandbox(parts: StreamParts, name: PodName): string {
 }
 
 function podOf(parts: StreamParts, { namespace, pod: name, uid }: PodName): PodWorker {
-  const worker = parts.find(namespace, name)
-  if (!worker || (uid && uid !== worker.state.pod.metadata.uid)) throw new CodedError('NotFound', `pod "${name}" not found`)
+  const worker = parts.find(namespace, name, uid)
+  if (!worker) throw new CodedError('NotFound', `pod "${name}" not found`)
   return worker
 }
 
@@ -111,11 +111,7 @@ async function serveSession(
 }
 
 async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<never, { readonly bytes: Uint8Array }>): Promise<void> {
-  const worker = podOf(parts, params)
-  const record = recordOf(worker, params.container)
-  const attempt = logAttempt(record, params, worker.state.initialized)
-  const current = attempt === record.restartCount
-  const over = () => !current || record.restartCount !== attempt || record.phase === 'exited' || record.phase === 'waiting'
+  const { path, finished } = retainedLog(parts, params) ?? liveLog(parts, params)
   const since = params.sinceTime
     ? parseTime(params.sinceTime)
     : params.sinceSeconds === undefined
@@ -124,11 +120,11 @@ async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<
   const formatter = createLogFormatter({ timestamps: params.timestamps ?? false, since, limitBytes: params.limitBytes })
   const ended = new AbortController()
   void stream.closed.then(() => ended.abort())
-  const chunks = parts.runtime.readLog(logPath(parts, worker.state, record.name, attempt), {
+  const chunks = parts.runtime.readLog(path, {
     follow: params.follow ?? false,
     ...(params.tailLines === undefined ? {} : { tailLines: params.tailLines }),
     since,
-    finished: over,
+    finished,
     signal: ended.signal,
   })
   for await (const chunk of chunks) {
@@ -137,6 +133,30 @@ async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<
     if (done) break
   }
   stream.end()
+}
+
+interface LogFile {
+  readonly path: string
+  finished(): boolean
+}
+
+function liveLog(parts: StreamParts, params: LogsParams): LogFile {
+  const worker = podOf(parts, params)
+  const record = recordOf(worker, params.container)
+  const attempt = logAttempt(record, params, worker.state.initialized)
+  const current = attempt === record.restartCount
+  return {
+    path: logPath(parts, worker.state, record.name, attempt),
+    finished: () => !current || record.restartCount !== attempt || record.phase === 'exited' || record.phase === 'waiting',
+  }
+}
+
+function retainedLog({ retainedLogs }: StreamParts, { namespace, pod, uid = '', container, previous }: LogsParams): LogFile | undefined {
+  const entry = retainedLogs?.get(uid)
+  if (entry?.pod.namespace !== namespace || entry.pod.name !== pod) return undefined
+  const run = (entry.pod.containers.find(({ name }) => name === container)?.run ?? -1) - (previous ? 1 : 0)
+  if (run < 0) throw badRequest(`${previous ? 'previous ' : ''}terminated container "${container}" in pod "${pod}" not found`)
+  return { path: `${entry.directory}/${container}/${run}.log`, finished: () => true }
 }
 
 /** Which run's log is meant (kubelet_pods.go validateContainerLogStatus). */

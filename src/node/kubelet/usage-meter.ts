@@ -12,6 +12,8 @@ export interface Usage {
   /** The average since the previous measurement, or since the container started. */
   readonly nanoCores: number
   readonly memoryBytes: number
+  readonly usageBytes: number
+  readonly rssBytes: number
 }
 
 export interface ContainerUsage extends Usage {
@@ -79,18 +81,22 @@ export class UsageMeter {
         startedAt,
         nanoCores,
         cpuNanoseconds: before + Math.round(nanoCores * seconds),
-        memoryBytes: Math.round(scripted('memory')),
+        ...memoryOf({ memoryBytes: Math.round(scripted('memory')) }),
       }
     }
     const cpuNanoseconds = Math.max(before, stats.cpuNanoseconds)
     const nanoCores = seconds > 0 ? Math.round((cpuNanoseconds - before) / seconds) : (previous?.nanoCores ?? 0)
-    return { id, name, startedAt, nanoCores, cpuNanoseconds, memoryBytes: stats.memoryBytes }
+    return { id, name, startedAt, nanoCores, cpuNanoseconds, ...memoryOf(stats) }
   }
 }
 
+type Memory = 'memoryBytes' | 'usageBytes' | 'rssBytes'
+
+function memoryOf({ memoryBytes, usageBytes = memoryBytes, rssBytes = memoryBytes }: Pick<ContainerStats, Memory>): Pick<Usage, Memory> {
+  return { memoryBytes, usageBytes, rssBytes }
+}
+
 function sumOf(all: readonly Usage[]): Omit<Usage, 'cpuNanoseconds'> {
-  return {
-    nanoCores: all.reduce((sum, one) => sum + one.nanoCores, 0),
-    memoryBytes: all.reduce((sum, one) => sum + one.memoryBytes, 0),
-  }
+  const sum = (field: keyof Usage): number => all.reduce((total, one) => total + one[field], 0)
+  return { nanoCores: sum('nanoCores'), memoryBytes: sum('memoryBytes'), usageBytes: sum('usageBytes'), rssBytes: sum('rssBytes') }
 }

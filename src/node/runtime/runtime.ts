@@ -364,7 +364,11 @@ export interface ContainerStats {
   readonly podUid: string
   readonly name: string
   readonly cpuNanoseconds: number
+  /** The working set. */
   readonly memoryBytes: number
+  /** With all file cache, and with none. Known only for a container that has a cgroup. */
+  readonly usageBytes?: number | undefined
+  readonly rssBytes?: number | undefined
 }
 
 export interface Runtime {

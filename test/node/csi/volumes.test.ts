@@ -51,6 +51,7 @@ const binding = { accessModes: ['ReadWriteOnce'], storageClassName: '' }
 const driverSpec = {
   podInfoOnMount: true,
   requiresRepublish: true,
+  nodeAllocatableUpdatePeriodSeconds: 10,
   volumeLifecycleModes: ['Persistent', 'Ephemeral'],
   tokenRequests: [{ audience: 'vault' }],
 }
@@ -222,6 +223,21 @@ for (const [runtime, start] of Object.entries(starters))
       await ready('raw')
       t.equal(await sh('raw', 'stat -c "%F %t:%T" /dev/raw'), 'block special file f0:7\n')
       await remove('raw')
+    })
+
+    await t.test('the volume limit is read periodically, and at once when a full node fails a pod', async (t) => {
+      const limit = async () => (await drivers())[0].allocatable.count
+      writeFileSync(`${data}/limit`, '5')
+      await soon('the limit is updated', async () => (await limit()) === 5)
+      writeFileSync(`${data}/limit`, '4')
+      await cluster.apply(pod('surplus', claimed))
+      const { metadata } = await soon('it is to be attached', async () =>
+        (await client.list('volumeattachments')).find(({ spec }) => spec.source.persistentVolumeName === 'pv'),
+      )
+      await client.patch(`volumeattachment/${metadata.name}`, { status: { attachError: { errorCode: 8 } } }, { subresource: 'status' })
+      t.equal((await cluster.waitFor('pod/surplus', 'Failed')).status.reason, 'VolumeAttachmentLimitExceeded')
+      t.equal(await limit(), 4)
+      await remove('surplus')
     })
 
     await t.test('a refused volume does not hold up deletion, and a removed driver is unregistered', async (t) => {

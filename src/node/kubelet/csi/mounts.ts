@@ -55,7 +55,8 @@ export class CsiMounts {
     const driverSpec = (await objects.get(csiDrivers, '', source.driver))?.spec ?? {}
     checkLifecycleMode(described, driverSpec)
     const plugin = await this.plugins.get(source.driver)
-    const publishContext = persistent && driverSpec.attachRequired !== false ? await attachments.acquire(state, source) : {}
+    const onLimit = driverSpec.nodeAllocatableUpdatePeriodSeconds ? () => this.plugins.updateLimit(source.driver) : undefined
+    const publishContext = persistent && driverSpec.attachRequired !== false ? await attachments.acquire(state, source, onLimit) : {}
     const staging = plugin.supports('stage') ? described.staging : undefined
     const volume: Publication = { ...described, staging, driverSpec, publishContext }
     const record: MountRecord = { podUid: state.pod.metadata.uid ?? '', driver: source.driver, volumeId: source.volumeHandle, staging }

@@ -6,11 +6,13 @@ import type { Client } from '../../../client/client.js'
 import { csiNodes, nodes } from '../../../client/resources.js'
 import type { Context } from '../../../kernel/context.js'
 import type { KubeletConfig } from '../config.js'
+import type { ObjectCache } from '../object-cache.js'
 
 export interface NodeParts {
   readonly context: Context
   readonly config: KubeletConfig
   readonly client: Client
+  readonly objects: ObjectCache
   node(): Node
 }
 
@@ -18,7 +20,7 @@ export interface DriverInfo {
   readonly name: string
   readonly nodeId: string
   /** 0: no limit. */
-  readonly maxVolumes: number
+  maxVolumes: number
   readonly labels: Readonly<Record<string, string>>
 }
 
@@ -29,8 +31,7 @@ function entryOf({ name, nodeId, maxVolumes, labels }: DriverInfo): CSINodeDrive
   return { name, nodeID: nodeId, topologyKeys: Object.keys(labels).sort(), ...limit }
 }
 
-const identityOf = ({ name, nodeID, topologyKeys, allocatable }: CSINodeDriver): string =>
-  JSON.stringify([name, nodeID, topologyKeys ?? [], allocatable?.count])
+const identityOf = ({ name, nodeID, topologyKeys }: CSINodeDriver): string => JSON.stringify([name, nodeID, topologyKeys ?? []])
 
 export class NodeInfo {
   readonly #parts: NodeParts
@@ -68,10 +69,10 @@ export class NodeInfo {
     if (drivers.length > 0) await annotate(ids, Object.assign({}, ...drivers.map(({ labels }) => labels)))
     const wanted = drivers.map(entryOf)
     const current = (await client.get(csiNodes, config.node)).spec.drivers ?? []
-    // Entries are immutable, so a changed one is removed and added again.
+    // Only an entry's limit can change in place. For any other change, it is removed and added again.
     const kept = current.filter((entry) => wanted.map(identityOf).includes(identityOf(entry)))
     if (kept.length < current.length) await setEntries(kept)
-    if (kept.length < wanted.length) await setEntries(wanted)
+    if (wanted.length > 0) await setEntries(wanted)
     if (drivers.length === 0) await annotate(null)
   }
 }

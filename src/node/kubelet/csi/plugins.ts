@@ -2,6 +2,7 @@
 import { isDns1123Subdomain } from '../../../api/validation/names.js'
 import { codeOf, messageOf } from '../../../base/errors.js'
 import { getOwn } from '../../../base/records.js'
+import { csiDrivers } from '../../../client/resources.js'
 import type { Call } from '../../runtime/message-table.js'
 import { type CsiHost, inKubeletDirectory, standardRoot } from './host.js'
 import { nodeCapabilities, nodeService, registrationService } from './messages.js'
@@ -15,10 +16,15 @@ export interface Plugin extends DriverInfo {
 }
 
 const timeoutMs = 10_000
+/** The shortest nodeAllocatableUpdatePeriodSeconds. */
+const periodMsMin = 10_000
 const retryMs = { first: 500, max: 120_000 }
 
 interface Registration {
   plugin?: Plugin
+  /** When the CSIDriver's update period was last read, and when the driver last reported its volume limit. */
+  checkedAt: number
+  limitAt: number
   failures: number
   retryAt: number
 }
@@ -29,6 +35,7 @@ export class Plugins {
   readonly #nodeInfo: NodeInfo
   /** By socket id, oldest first. */
   readonly #sockets = new Map<string, Registration>()
+  #publishing = Promise.resolve()
   #scanning: Promise<void> | undefined
 
   constructor(parts: NodeParts, host: CsiHost) {
@@ -46,7 +53,33 @@ export class Plugins {
 
   async synchronize(): Promise<void> {
     await this.#scan()
-    await this.#nodeInfo.publish([...this.#byName().values()])
+    await this.#publish()
+    const now = this.#parts.context.clock.monotonic()
+    for (const registration of this.#sockets.values()) {
+      if (!registration.plugin || now - registration.checkedAt < periodMsMin) continue
+      registration.checkedAt = now
+      const { name } = registration.plugin
+      const seconds = Number((await this.#parts.objects.get(csiDrivers, '', name))?.spec.nodeAllocatableUpdatePeriodSeconds ?? 0)
+      if (seconds === 0 || now - registration.limitAt < seconds * 1000) continue
+      registration.limitAt = now
+      await this.updateLimit(name)
+    }
+  }
+
+  /** Asks the driver for its volume limit again, and records it. After a failure, the old limit stays. */
+  async updateLimit(name: string): Promise<void> {
+    const plugin = this.#byName().get(name)
+    try {
+      if (plugin) plugin.maxVolumes = (await plugin.call('NodeGetInfo', {}, timeoutMs)).maxVolumes
+    } catch (error) {
+      this.#parts.context.log.warn('volume limit not updated', { driver: name, error: messageOf(error) })
+    }
+    await this.#publish()
+  }
+
+  /** One at a time, so that an older limit cannot overwrite a newer one. */
+  #publish(): Promise<void> {
+    return (this.#publishing = this.#publishing.then(() => this.#nodeInfo.publish([...this.#byName().values()])))
   }
 
   /** During a driver's upgrade, the newer of its two sockets counts. */
@@ -65,7 +98,7 @@ export class Plugins {
 
   async #register(id: string, socket: string): Promise<void> {
     const { clock, log } = this.#parts.context
-    const registration = this.#sockets.get(id) ?? { failures: 0, retryAt: 0 }
+    const registration = this.#sockets.get(id) ?? { checkedAt: clock.monotonic(), limitAt: clock.monotonic(), failures: 0, retryAt: 0 }
     this.#sockets.set(id, registration)
     if (registration.plugin || clock.monotonic() < registration.retryAt) return
     const registrar = this.#host.connect(socket, registrationService)

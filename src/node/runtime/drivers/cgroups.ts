@@ -11,7 +11,7 @@ import { anchorGroup, groupsOf, removeDeadGroups, removeGroup } from './straggle
 
 type Controller = 'cpu' | 'cpuacct' | 'memory'
 type Setting = readonly [Controller, string, string | number]
-type Usage = Pick<ContainerStats, 'cpuNanoseconds' | 'memoryBytes'>
+type Usage = Omit<ContainerStats, 'id' | 'podUid' | 'name'>
 /** Reads the number in a file, or the one that follows `key` in it. */
 type Counter = (controller: Controller, file: string, key?: string) => number
 
@@ -78,6 +78,8 @@ const versions: Readonly<Record<1 | 2, Version>> = {
     usage: (read) => ({
       cpuNanoseconds: read('cpuacct', 'cpuacct.usage'),
       memoryBytes: Math.max(0, read('memory', 'memory.usage_in_bytes') - read('memory', 'memory.stat', 'total_inactive_file')),
+      usageBytes: read('memory', 'memory.usage_in_bytes'),
+      rssBytes: read('memory', 'memory.stat', 'total_rss'),
     }),
   },
   2: {
@@ -97,6 +99,8 @@ const versions: Readonly<Record<1 | 2, Version>> = {
     usage: (read) => ({
       cpuNanoseconds: read('memory', 'cpu.stat', 'usage_usec') * 1000,
       memoryBytes: Math.max(0, read('memory', 'memory.current') - read('memory', 'memory.stat', 'inactive_file')),
+      usageBytes: read('memory', 'memory.current'),
+      rssBytes: read('memory', 'memory.stat', 'anon'),
     }),
   },
 }

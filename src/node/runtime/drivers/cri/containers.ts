@@ -134,7 +134,15 @@ export class CriContainers {
       const entry = this.#entries.get(attributes?.id ?? '')
       if (entry?.state.type !== 'running') return []
       const { id, podUid, name } = entry
-      return { id, podUid, name, cpuNanoseconds: cpu?.usageCoreNanoseconds?.value ?? 0, memoryBytes: memory?.workingSetBytes?.value ?? 0 }
+      return {
+        id,
+        podUid,
+        name,
+        cpuNanoseconds: cpu?.usageCoreNanoseconds?.value ?? 0,
+        memoryBytes: memory?.workingSetBytes?.value ?? 0,
+        usageBytes: memory?.usageBytes?.value,
+        rssBytes: memory?.rssBytes?.value,
+      }
     })
   }
 

@@ -104,7 +104,7 @@ export const containerStatus = {
 const containerStats = {
   attributes: [1, byId],
   cpu: [2, { usageCoreNanoseconds: [2, integer] }],
-  memory: [3, { workingSetBytes: [2, integer] }],
+  memory: [3, { workingSetBytes: [2, integer], usageBytes: [4, integer], rssBytes: [5, integer] }],
   writableLayer: [4, { usedBytes: [3, integer] }],
 } as const
 
