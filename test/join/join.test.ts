@@ -162,10 +162,27 @@ await t.test("only the node's own reserved name is approved for a serving certif
   for (const name of ['address', 'other-name']) t.notOk((await client.get(`csr/${name}`)).status?.conditions, name)
 })
 
+await t.test('a reset keeps joined nodes and their permissions, and brings back none that left', async (t) => {
+  const checkpoint = await cluster.checkpoint()
+  const before = await client.get('node/first')
+  await client.delete('node/second')
+  await client.patch('node/first', { spec: { unschedulable: true } })
+  await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'made-up' } })
+  for (const to of [checkpoint, undefined]) {
+    await cluster.reset(to)
+    t.same(await nodeNames(), ['bare', 'first'])
+    const { metadata, spec } = await client.get('node/first')
+    t.same([metadata.uid, spec], [before.metadata.uid, before.spec])
+  }
+  t.same([await client.list('pods'), await tokens.list()], [[], []])
+  for (const path of ['/api/v1/namespaces/kube-system/configmaps/troupe-config', '/apis/discovery.k8s.io/v1/endpointslices'])
+    t.equal((await asNode.request('GET', path)).status, 200, path)
+})
+
 await t.test('a node restarts from its data directory, and waits for its control plane', async (t) => {
   const { dataDir } = first
   const { uid } = (await client.get('node/first')).metadata
-  await Promise.all([first.stop(), tokens.delete(token)])
+  await first.stop()
   await cluster.stop()
   await t.rejects(joinCluster({ dataDir, nodeName: 'renamed' }), { message: /nodeName cannot change from "first"/ })
   await t.rejects(joinCluster({ dataDir, caCertHash: `sha256:${'0'.repeat(64)}` }), { code: 'CaMismatch' })
@@ -173,7 +190,7 @@ await t.test('a node restarts from its data directory, and waits for its control
   await t.rejects(createCluster({ dataDir: cluster.dataDir }), { message: /Start it with --advertise-address/ })
   await t.rejects(leaveCluster(cluster), { message: /belongs to a control plane/ })
   const [node, again] = await Promise.all([
-    joinCluster({ dataDir }),
+    joinCluster({ dataDir, timeoutMs: 60_000 }),
     startCluster(t, { advertiseAddress: '127.0.0.1', replicas: 1, dataDir: cluster.dataDir }),
   ])
   await node.stop()

@@ -13,6 +13,7 @@ export type Snapshot = Map<string, KeyValue>
 export const prefixes = {
   nodes: '/registry/minions/',
   nodeLeases: '/registry/leases/kube-node-lease/',
+  csiNodes: '/registry/csinodes/',
   pods: '/registry/pods/',
   events: '/registry/events/',
   endpoints: '/registry/services/endpoints/',

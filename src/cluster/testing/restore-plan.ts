@@ -3,6 +3,7 @@ import { semanticallyEqual } from '../../api/meta/equality.js'
 import type { KeyValue } from '../../store/protocol.js'
 import { decode, deletions, encode, prefixes, type Snapshot, type Write } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
+import { liveKeys } from './live-keys.js'
 
 export interface RestorePlan {
   readonly writes: readonly Write[]
@@ -17,13 +18,6 @@ export interface RestorePlan {
 const uidPattern = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 const isTerminal = ({ status }: Unstructured): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
-/** Heartbeats and the API servers' addresses describe the present, so they are never restored. */
-function isHeartbeat(key: string, saved: Snapshot): boolean {
-  if (key.startsWith(prefixes.nodeLeases)) return saved.has(prefixes.nodes + key.slice(prefixes.nodeLeases.length))
-  if (/^\/registry\/leases\/kube-system\/(kube-scheduler$|kube-controller-manager$|troupe-)/.test(key)) return true
-  return /^\/registry\/(leases\/kube-system\/apiserver-|(endpointslices|services\/endpoints)\/default\/kubernetes$)/.test(key)
-}
-
 /** `rebooted` names the nodes whose containers were lost. */
 export function planRestore(checkpoint: Snapshot, current: Snapshot, rebooted: readonly string[], newUid: () => string): RestorePlan {
   // A kubelet cannot take a pod back to an earlier state. Such a pod gets a new UID and runs again.
@@ -34,12 +28,13 @@ export function planRestore(checkpoint: Snapshot, current: Snapshot, rebooted: r
       uids.set(pod.metadata.uid ?? '', newUid())
   }
   const saved = uids.size === 0 ? checkpoint : withUids(checkpoint, uids)
-  const writes = deletions(current, ({ key }) => !saved.has(key) && !isHeartbeat(key, saved))
+  const isLive = liveKeys(saved, current)
+  const writes = deletions(current, ({ key }) => !saved.has(key) && !isLive(key))
   const rerun: Unstructured[] = []
   let revives = false
   for (const [key, item] of saved) {
     const live = current.get(key)
-    if (isHeartbeat(key, saved) || (live && Buffer.compare(live.value, item.value) === 0)) continue
+    if (isLive(key) || (live && Buffer.compare(live.value, item.value) === 0)) continue
     const [object, liveObject] = [decode(item), decode(live)]
     const isSameObject = live && object?.metadata.uid === liveObject?.metadata.uid
     let { value } = item
@@ -88,6 +83,7 @@ function withUids(snapshot: Snapshot, uids: ReadonlyMap<string, string>): Snapsh
  * were created again. `before` is the state that the restore replaced.
  */
 export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot): Write[] {
+  const isLive = liveKeys(saved, current)
   let uids: Set<string | undefined> | undefined
   const exists = ({ uid }: { readonly uid: string }): boolean => {
     uids ??= new Set([...current.values()].map((item) => decode(item)?.metadata.uid))
@@ -95,7 +91,7 @@ export function planSweep(saved: Snapshot, before: Snapshot, current: Snapshot):
   }
   return deletions(current, (item: KeyValue) => {
     const { key } = item
-    if (saved.has(key) || isHeartbeat(key, saved)) return false
+    if (saved.has(key) || isLive(key)) return false
     const owners = decode(item)?.metadata.ownerReferences ?? []
     return owners.length > 0 ? !owners.some(exists) : key.startsWith(prefixes.events) || before.has(key)
   })
