@@ -62,8 +62,9 @@ async function taintedDevice(user: User): Promise<void> {
     spec: template('trainer', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] }).spec,
   })
   await user.expect(api.pods, 'trainer', 'is scheduled', ({ spec }) => spec?.nodeName)
+  // Eviction waits for timeAdded, which a skewed API server would set in the future.
   await user.patch(api.resourceSlices, 'gpus', {
-    spec: { devices: [{ name: 'gpu-0', taints: [{ key: 'example.com/broken', effect: 'NoExecute' }] }] },
+    spec: { devices: [{ name: 'gpu-0', taints: [{ key: 'example.com/broken', effect: 'NoExecute', timeAdded: '2000-01-01T00:00:00Z' }] }] },
   })
   await user.expectGone(api.pods, 'trainer')
   await user.expectList(api.resourceClaims, '', 'none left', ({ length }) => length === 0)
