@@ -404,3 +404,24 @@ t.test('every namespace has an account and the CA; token Secrets live and die wi
   await world.until('it dies with its account', () => !world.api.get('secrets', 'one/old-style'))
   world.stop()
 })
+
+t.test('the dependent of an owner that came and went during a broken watch is collected', async (t) => {
+  let delayMs = 1
+  const world = createWorld('unseen owner', { watchDelayMs: () => delayMs })
+  const { api } = world
+  t.teardown(() => world.stop())
+  serveDiscovery(world)
+  world.start(garbageCollectorController)
+  await world.run(1_000)
+  delayMs = 1e9
+  const { name, namespace, uid } = api.put('configmaps', { metadata: { name: 'owner', namespace: 'default' } }).metadata
+  delayMs = 1
+  api.put('pods', { metadata: { name: 'dependent', namespace, ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }] } })
+  await world.run(12_000)
+  t.equal(api.all('pods').length, 1)
+  api.cutWatches()
+  api.remove('configmaps', 'default/owner')
+  api.compact()
+  await world.run(12_000)
+  t.same(api.all('pods'), [])
+})

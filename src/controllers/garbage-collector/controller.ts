@@ -14,6 +14,7 @@ import { ignoreNotFound, isNotFound } from '../../client/status-error.js'
 import type { Controller, ControllerKit, Settled } from '../framework/controller.js'
 import { tryAgain } from '../framework/dependents.js'
 import { pace } from '../framework/pace.js'
+import { recheckMs } from '../framework/uncached.js'
 import { mutated } from '../mutants.js'
 import {
   type Attention,
@@ -198,7 +199,7 @@ async function attemptToDelete(kit: ControllerKit, state: State, uid: string): P
     if (identityKey(node.identity) === identityKey(identity)) enqueue(kit, state.graph.remove(uid))
     return undefined
   }
-  if (node.virtual) return undefined
+  if (node.virtual) return { againAfterMs: recheckMs }
   if (node.deletingDependents) return waitForDependents(kit, resource, node, live)
   const owners: [OwnerReference, OwnerState][] = []
   for (const owner of live.metadata.ownerReferences ?? []) {

@@ -16,6 +16,7 @@ import { createDependent, deleteDependent, slowStart } from '../framework/depend
 import { claim, controllerOf } from '../framework/ownership.js'
 import { pace } from '../framework/pace.js'
 import { matcherOf } from '../framework/selector.js'
+import { getUncached } from '../framework/uncached.js'
 import { mutated } from '../mutants.js'
 import { isTracked, podFor, trackingFinalizer } from './pods.js'
 import { type FailureRecord, type JobPlan, planJob } from './reconcile.js'
@@ -75,11 +76,7 @@ async function releaseOrphan(kit: ControllerKit, state: State, key: string): Pro
   if (owner?.kind === 'Job') {
     const { namespace = '' } = pod.metadata
     // The cache of jobs may be behind that of pods: the server knows.
-    const job = await kit.client.get(jobsResource, owner.name, { namespace }).catch((error) => {
-      if (isNotFound(error)) return undefined
-      throw error
-    })
-    if (job?.metadata.uid === owner.uid) return undefined
+    if (await getUncached(kit, key, jobsResource, { ...owner, namespace })) return undefined
   } else if (owner) return undefined
   await releasePod(kit, key, pods, pod)
   kit.writes.forget(key)

@@ -4,9 +4,9 @@ import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/co
 import { hasModeMismatch } from '../../api/volumes/matching.js'
 import { messageOf } from '../../base/errors.js'
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
-import { isNotFound } from '../../client/status-error.js'
 import { deleteDependent } from '../framework/dependents.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
+import { getUncached } from '../framework/uncached.js'
 import { type Binder, setVolumePhase, unbind } from './binding.js'
 import { deletionFinalizer, hostPathProvisioner, provisionedByAnnotation } from './provision.js'
 
@@ -21,7 +21,7 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
   if (isOurs && isUnguarded && volume.spec?.persistentVolumeReclaimPolicy === 'Delete')
     return void (await addFinalizer(kit, persistentVolumes, volume, deletionFinalizer))
   if (!claimRef?.uid) return void (await setVolumePhase(binder, key, volume, 'Available'))
-  const claim = await claimOf(binder, volume)
+  const claim = await claimOf(binder, key, volume)
   if (!claim) return release(binder, key, volume)
   const { volumeName } = claim.spec ?? {}
   if (!volumeName) {
@@ -51,15 +51,11 @@ export async function syncVolume(binder: Binder, key: string, volume: Persistent
 }
 
 /** The claim by name and uid. Before a volume is given up the server is asked: a cache may be behind. */
-async function claimOf({ kit, claims }: Binder, volume: PersistentVolume): Promise<PersistentVolumeClaim | undefined> {
+async function claimOf({ kit, claims }: Binder, key: string, volume: PersistentVolume): Promise<PersistentVolumeClaim | undefined> {
   const { name = '', namespace = '', uid } = volume.spec?.claimRef ?? {}
   const cached = claims.cache.get(`${namespace}/${name}`)
   if (cached?.metadata.uid === uid) return cached
-  const found = await kit.client.get(persistentVolumeClaims, name, { namespace }).catch((error) => {
-    if (isNotFound(error)) return undefined
-    throw error
-  })
-  return found?.metadata.uid === uid ? found : undefined
+  return getUncached(kit, key, persistentVolumeClaims, { namespace, name, uid })
 }
 
 async function release(binder: Binder, key: string, volume: PersistentVolume): Promise<void> {

@@ -1,9 +1,11 @@
 /** Claims stay as long as a Pod on a node uses them (pkg/controller/volume/pvcprotection). */
+
 import type { PersistentVolumeClaim, Pod } from '../../api/types/core-v1.js'
 import { persistentVolumeClaims, pods as podsResource } from '../../client/resources.js'
 import { claimNames, isOwnClaim, watchClaimUsers } from '../framework/claim-users.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { addFinalizer, removeFinalizer } from '../framework/finalizers.js'
+import { recheckMs } from '../framework/uncached.js'
 
 const finalizer = 'kubernetes.io/pvc-protection'
 
@@ -28,7 +30,8 @@ export const claimProtectionController: Controller = {
         return undefined
       // A cache may be behind, and a Pod that lost its data does not get it back: the server has the last word.
       const { items } = await kit.client.list(podsResource, { namespace: claim.metadata.namespace ?? '' })
-      if (!items.some((pod) => isUser(pod, claim))) await removeFinalizer(kit, persistentVolumeClaims, claim, finalizer)
+      if (items.some((pod) => isUser(pod, claim))) return { againAfterMs: recheckMs }
+      await removeFinalizer(kit, persistentVolumeClaims, claim, finalizer)
       return undefined
     }
   },

@@ -4,7 +4,7 @@
  */
 import type { Pod } from '../../api/types/core-v1.js'
 import type { ResourceClaim } from '../../api/types/resource-v1.js'
-import { keyOf, pods as podsResource, resourceClaims, resourceClaimTemplates } from '../../client/resources.js'
+import { type ApiObject, keyOf, pods as podsResource, resourceClaims, resourceClaimTemplates } from '../../client/resources.js'
 import type { Controller } from '../framework/controller.js'
 import { controllerOf } from '../framework/ownership.js'
 import { keysOfGroup } from '../framework/pods.js'
@@ -30,7 +30,12 @@ export const resourceClaimController: Controller = {
         template: (pod) => inNamespace(pod, pod.spec?.resourceClaims?.flatMap((claim) => claim.resourceClaimTemplateName ?? []) ?? []),
       },
     })
-    const claims = kit.watch(resourceClaims, { indexes: { owner: (claim) => [controllerOf(claim)?.uid ?? ''] } })
+    const claims = kit.watch(resourceClaims, {
+      indexes: {
+        owner: (claim) => [controllerOf(claim)?.uid ?? ''],
+        user: ({ status }) => status?.reservedFor?.map(({ uid }) => uid) ?? [],
+      },
+    })
     const templates = kit.watch(resourceClaimTemplates)
     const enqueuePod = (pod: Pod): void => {
       if (pod.spec?.resourceClaims?.length && !pod.metadata.deletionTimestamp && !isPodDone(pod)) kit.queue.add(`pod:${keyOf(pod)}`)
@@ -61,6 +66,11 @@ export const resourceClaimController: Controller = {
       enqueueGroups('template', keyOf(template))
     }
     pods.addHandler({ add: podChanged, update: (_old, pod) => podChanged(pod), delete: releaseClaims })
+    // After a broken watch, a deleted user's last known status may not name its claims.
+    const userGone = ({ metadata }: ApiObject): void => {
+      for (const claim of claims.cache.byIndex('user', metadata.uid ?? '')) kit.queue.add(`claim:${keyOf(claim)}`)
+    }
+    for (const users of [pods, groups]) users?.addHandler({ delete: userGone })
     claims.addHandler({ add: claimThere, update: (_old, claim) => claimThere(claim), delete: claimChanged })
     templates.addHandler({ add: templateThere, update: (_old, template) => templateThere(template) })
     return async (key) => {

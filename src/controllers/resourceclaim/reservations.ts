@@ -1,11 +1,12 @@
 /** Takes a claim back from Pods that need it no more: its devices are free when nobody does, and a Pod's own claim goes. */
+
 import { isGroup } from '../../api/devices/pod-claims.js'
 import type { ResourceClaim, ResourceClaimConsumerReference } from '../../api/types/resource-v1.js'
 import type { Informer } from '../../client/informer.js'
 import { type ApiObject, resourceClaims } from '../../client/resources.js'
-import { isNotFound } from '../../client/status-error.js'
 import { deleteDependent } from '../framework/dependents.js'
 import { controllerOf } from '../framework/ownership.js'
+import { getUncached } from '../framework/uncached.js'
 import { isPodDone, type Work } from './pod-claims.js'
 
 /** On claims whose devices are allocated. */
@@ -45,22 +46,15 @@ async function isNeededBy(work: Work, claim: ResourceClaim, user: ResourceClaimC
   if (groups && isGroup(user)) return isThere(work, groups, claim, user)
   if (user.apiGroup || user.resource !== 'pods') return true
   const pod = pods.cache.get(`${claim.metadata.namespace}/${user.name}`)
-  return !(pod && isPodDone(pod)) && isThere(work, pods, claim, user)
+  return !(pod?.metadata.uid === user.uid && isPodDone(pod)) && isThere(work, pods, claim, user)
 }
 
 async function isThere<T extends ApiObject>(
-  { kit }: Work,
+  { kit, key }: Work,
   { resource, cache }: Informer<T>,
   { metadata: { namespace = '' } }: ResourceClaim,
   { name, uid }: ResourceClaimConsumerReference,
 ): Promise<boolean> {
-  const known = cache.get(`${namespace}/${name}`)
-  if (known) return known.metadata.uid === uid
-  try {
-    // The cache may not know it yet, and the scheduler may be about to place it.
-    return (await kit.client.get(resource, name, { namespace })).metadata.uid === uid
-  } catch (error) {
-    if (isNotFound(error)) return false
-    throw error
-  }
+  // The cache may not know it yet, and the scheduler may be about to place it.
+  return cache.get(`${namespace}/${name}`)?.metadata.uid === uid || Boolean(await getUncached(kit, key, resource, { namespace, name, uid }))
 }

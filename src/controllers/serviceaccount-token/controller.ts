@@ -3,12 +3,14 @@
  * their account (pkg/controller/serviceaccount/tokens_controller.go). It holds no signing key: it asks the API server
  * for a token bound to the Secret, so that the token dies with the Secret, with the longest life that can be asked for.
  */
+
 import type { Secret, ServiceAccount } from '../../api/types/core-v1.js'
 import type { ApiObject } from '../../client/resources.js'
 import { configMaps, keyOf, resourceType, secrets as secretsResource, serviceAccounts } from '../../client/resources.js'
 import { isNotFound } from '../../client/status-error.js'
 import { type Controller, type ControllerKit, enqueueSelf } from '../framework/controller.js'
 import { deleteDependent } from '../framework/dependents.js'
+import { getUncached } from '../framework/uncached.js'
 
 const tokenType = 'kubernetes.io/service-account-token'
 const accountAnnotation = 'kubernetes.io/service-account.name'
@@ -60,8 +62,11 @@ export const serviceAccountTokenController: Controller = {
       const { namespace = '' } = secret.metadata
       const noted = secret.metadata.annotations?.[accountUidAnnotation]
       const cached = accounts.cache.get(`${namespace}/${name}`)
-      const account = cached && (!noted || noted === cached.metadata.uid) ? cached : await findAccount(kit, namespace, name)
-      if (!account || (noted && noted !== account.metadata.uid)) {
+      const account =
+        cached && (!noted || noted === cached.metadata.uid)
+          ? cached
+          : await getUncached(kit, key, serviceAccounts, { namespace, name, uid: noted })
+      if (!account) {
         await deleteDependent(kit, key, secrets, secret)
         return undefined
       }
@@ -79,7 +84,6 @@ export const serviceAccountTokenController: Controller = {
   },
 }
 
-/** The account past the cache: an account that is merely new must not cost its Secret. */
 async function findAccount({ client }: ControllerKit, namespace: string, name: string): Promise<ServiceAccount | undefined> {
   try {
     return await client.get(serviceAccounts, name, { namespace })

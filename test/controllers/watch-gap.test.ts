@@ -1,0 +1,80 @@
+/** An object changes and is deleted while its watch is broken. What it held must still be released. */
+import t from 'tap'
+import { jobController } from '../../src/controllers/job/controller.js'
+import { persistentVolumeBinderController } from '../../src/controllers/persistentvolume-binder/controller.js'
+import { claimProtectionController } from '../../src/controllers/persistentvolumeclaim-protection/controller.js'
+import { resourceClaimController } from '../../src/controllers/resourceclaim/controller.js'
+import { serviceAccountTokenController } from '../../src/controllers/serviceaccount-token/controller.js'
+import { createWorld } from '../support/controller-world.js'
+
+const holder = { name: 'holder', namespace: 'default' }
+const held = { name: 'held', namespace: 'default' }
+const pod = { spec: { nodeName: 'a', volumes: [{ persistentVolumeClaim: { claimName: 'held' } }] } }
+const reservation = {
+  controller: resourceClaimController,
+  holders: 'pods',
+  collection: 'resourceclaims.resource.k8s.io',
+  make: (uid) => ({ metadata: held, spec: {}, status: { reservedFor: [{ resource: 'pods', name: 'holder', uid }] } }),
+  isHeld: (claim) => claim.status?.reservedFor,
+}
+const cases = {
+  'a device claim of an unseen pod': reservation,
+  "a device claim that the pod's cached status does not name": { ...reservation, isCached: true },
+  'a deleted volume claim': {
+    controller: claimProtectionController,
+    holders: 'pods',
+    collection: 'persistentvolumeclaims',
+    make: () => ({ metadata: { ...held, deletionTimestamp: '2026-01-01T00:00:00Z', finalizers: ['kubernetes.io/pvc-protection'] } }),
+    isHeld: (claim) => claim?.metadata.finalizers?.length,
+  },
+  'a volume': {
+    controller: persistentVolumeBinderController,
+    holders: 'persistentvolumeclaims',
+    collection: 'persistentvolumes',
+    make: (uid) => ({ metadata: { name: 'held' }, spec: { claimRef: { ...holder, uid }, persistentVolumeReclaimPolicy: 'Retain' } }),
+    isHeld: (volume) => volume.status?.phase !== 'Released',
+  },
+  "a Job's pod": {
+    controller: jobController,
+    holders: 'jobs.batch',
+    collection: 'pods',
+    make(uid) {
+      const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'holder', uid, controller: true }]
+      return { metadata: { ...held, ownerReferences, finalizers: ['batch.kubernetes.io/job-tracking'] } }
+    },
+    isHeld: ({ metadata }) => metadata.finalizers?.length,
+  },
+  'a token': {
+    controller: serviceAccountTokenController,
+    holders: 'serviceaccounts',
+    collection: 'secrets',
+    make: () => ({
+      metadata: { ...held, annotations: { 'kubernetes.io/service-account.name': 'holder' } },
+      type: 'kubernetes.io/service-account-token',
+      data: { token: 'eA==' },
+    }),
+    isHeld: Boolean,
+  },
+}
+
+for (const [name, { controller, holders, collection, make, isHeld, isCached }] of Object.entries(cases))
+  t.test(name, async (t) => {
+    let delayMs = 1
+    const { api, start, run, stop } = createWorld(name, { watchDelayMs: () => delayMs })
+    t.teardown(stop)
+    start(controller, { settings: { rootCa: 'ca' } })
+    await run(1_000)
+    delayMs = isCached ? 1 : 1e9
+    const { uid } = api.put(holders, { metadata: holder, ...pod }).metadata
+    delayMs = 1
+    const object = make(uid)
+    api.put(collection, object)
+    if (object.status) api.putStatus(collection, object)
+    await run(12_000)
+    t.ok(isHeld(api.all(collection)[0]))
+    api.cutWatches()
+    api.remove(holders, 'default/holder')
+    api.compact()
+    await run(12_000)
+    t.notOk(isHeld(api.all(collection)[0]))
+  })
