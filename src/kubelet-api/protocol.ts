@@ -76,9 +76,6 @@ export function kubeletName(node: string): string {
   return `kubelet-${node}`
 }
 
-/** Node annotation: 'https' for a Troupe kubelet that listens on a port, otherwise 'messages'. */
-export const transportAnnotation = 'troupe.dev/kubelet-transport'
-
 export type StreamTarget =
   | (ExecParams & { readonly type: 'exec' | 'attach' })
   | (PodName & { readonly type: 'portForward'; readonly ports: readonly number[] })

@@ -1,11 +1,12 @@
 /** Keeps a tail on every container that has started, unless the user has installed a log collector. */
+
+import { transportAnnotation } from '../../api/meta/joined-nodes.js'
 import type { ContainerStatus, Pod } from '../../api/types/core-v1.js'
 import { sleep } from '../../base/clock.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
 import { createInformer, type Informer } from '../../client/informer.js'
 import { type ApiObject, daemonSets, keyOf, nodes, pods } from '../../client/resources.js'
-import { transportAnnotation } from '../../node/kubelet/protocol.js'
 import { createLimiter } from '../framework/limiter.js'
 import { ContainerTail, containerOf, type TailParts } from './container-tail.js'
 import { parseStream, streamOf } from './copy.js'

@@ -11,3 +11,6 @@ export const podNetworkLabel = 'troupe.dev/pod-network'
  * those would let it impersonate the API server.
  */
 export const kubeletServerName = (node: string): string => `${node}.kubelet.invalid`
+
+/** Node annotation: 'https' for a Troupe kubelet that listens on a port, otherwise 'messages'. */
+export const transportAnnotation = 'troupe.dev/kubelet-transport'

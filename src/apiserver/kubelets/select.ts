@@ -1,10 +1,10 @@
 /** Decides from a Node whether its kubelet is reached by messages or HTTPS, at which address, and how it is verified. */
-import { joinedLabel, kubeletServerName } from '../../api/meta/joined-nodes.js'
+import { joinedLabel, kubeletServerName, transportAnnotation } from '../../api/meta/joined-nodes.js'
 import type { Node } from '../../api/types/core-v1.js'
 import type { CreateHeaderCompression } from '../../http/listener.js'
 import type { Context } from '../../kernel/context.js'
 import { dialError } from '../../kubelet-api/backend.js'
-import { kubeletName, transportAnnotation } from '../../kubelet-api/protocol.js'
+import { kubeletName } from '../../kubelet-api/protocol.js'
 import type { RemoteEndpoint } from '../authn/protocol.js'
 import type { Forwarding } from '../ports/forwarding.js'
 import type { NetworkAddress } from '../ports/outbound.js'

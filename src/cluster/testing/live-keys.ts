@@ -1,6 +1,5 @@
 /** The keys that a reset leaves as they are, because they describe processes that it does not control. */
-import { joinedLabel } from '../../api/meta/joined-nodes.js'
-import { transportAnnotation } from '../../node/kubelet/protocol.js'
+import { joinedLabel, transportAnnotation } from '../../api/meta/joined-nodes.js'
 import { joinObjectKeys } from '../join-objects.js'
 import { decode, prefixes, type Snapshot } from './keyspace.js'
 import type { Unstructured } from './kinds.js'

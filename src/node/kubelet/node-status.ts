@@ -1,10 +1,10 @@
 /** The Node object a kubelet registers and keeps up: labels, addresses, capacity, conditions. Pure. */
 
+import { transportAnnotation } from '../../api/meta/joined-nodes.js'
 import { Quantity } from '../../api/meta/quantity.js'
 import { formatTime } from '../../api/meta/time.js'
 import type { Node, NodeCondition, NodeStatus } from '../../api/types/core-v1.js'
 import { getOwn } from '../../base/records.js'
-import { transportAnnotation } from '../../kubelet-api/protocol.js'
 import type { RuntimeInfo } from '../runtime/runtime.js'
 import type { KubeletConfig } from './config.js'
 import { hasFeature } from './pod-fields.js'

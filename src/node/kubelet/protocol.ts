@@ -1,7 +1,7 @@
 /** A kubelet's messages: those of its API, and fault injection. */
 import type { KubeletApiProtocol } from '../../kubelet-api/protocol.js'
 
-export { type NodeAnswer, transportAnnotation } from '../../kubelet-api/protocol.js'
+export type { NodeAnswer } from '../../kubelet-api/protocol.js'
 
 export interface KubeletProtocol extends KubeletApiProtocol {
   calls: KubeletApiProtocol['calls'] & {
