@@ -34,6 +34,9 @@ export interface WorkQueue {
   shutDown(): void
 }
 
+/** Timers stop while a laptop sleeps, so a long delay is compared with the wall clock this often. */
+const wallCheckMs = 30_000
+
 export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): WorkQueue {
   const { itemDelayMsMin = 5, itemDelayMsMax = 1_000_000, overallPerSecond = 10, overallBurst = 100 } = options
   const waiting = new Set<string>()
@@ -67,13 +70,17 @@ export function createWorkQueue(clock: Clock, options: WorkQueueOptions = {}): W
     const known = delayed.get(key)
     if (known && known.at <= at) return
     known?.timer.cancel()
-    delayed.set(key, {
-      at,
-      timer: clock.after(delayMs, () => {
+    const wallAt = clock.now() + delayMs
+    function wait(ms: number): void {
+      const timer = clock.after(Math.min(ms, wallCheckMs), () => {
+        const left = ms > wallCheckMs ? Math.min(at - clock.monotonic(), wallAt - clock.now()) : 0
+        if (left > 0) return wait(left)
         delayed.delete(key)
         add(key)
-      }),
-    })
+      })
+      delayed.set(key, { at, timer })
+    }
+    wait(delayMs)
   }
   /** Milliseconds until the bucket has a token for one more; the token is taken. */
   function takeToken(): number {

@@ -83,3 +83,22 @@ t.test('the earlier of two delays counts', async (t) => {
   await world.run(200)
   t.equal(queue.size, 0)
 })
+
+t.test('a long delay ends by the wall clock after a sleep, and is not extended by a clock set back', async (t) => {
+  for (const [jumpMs, dueMs] of [
+    [0, 100_000],
+    [25_000, 75_000],
+    [3_600_000, 30_000],
+    [-3_600_000, 100_000],
+  ]) {
+    const { clock, run } = createWorld('sleep')
+    let offset = 0
+    const queue = createWorkQueue({ ...clock, now: () => clock.now() + offset })
+    queue.addAfter('cron', 100_000)
+    offset = jumpMs
+    await run(dueMs - 1)
+    t.equal(queue.size, 0)
+    await run(2)
+    t.equal(queue.size, 1, `after a jump of ${jumpMs} ms`)
+  }
+})
