@@ -65,13 +65,15 @@ async function podGroup(user: User): Promise<void> {
   await user.expectGone(api.podGroups, 'empty')
 }
 
+/** As upstream, an unexpected response fails a migration for good, and the user starts another. */
 async function storageMigration(user: User): Promise<void> {
-  await user.create(api.storageVersionMigrations, 'classes', {
-    spec: { resource: { group: 'storage.k8s.io', resource: 'storageclasses' } },
+  const spec = { resource: { group: 'storage.k8s.io', resource: 'storageclasses' } }
+  await user.retry('StorageVersionMigration classes succeeds', async () => {
+    await user.create(api.storageVersionMigrations, 'classes', { spec })
+    const { status } = await user.hand.client.get(api.storageVersionMigrations, 'classes')
+    if (conditionIs(status?.conditions, 'Failed', 'True')) await user.delete(api.storageVersionMigrations, 'classes')
+    return conditionIs(status?.conditions, 'Succeeded', 'True')
   })
-  await user.expect(api.storageVersionMigrations, 'classes', 'succeeds', ({ status }) =>
-    conditionIs(status?.conditions, 'Succeeded', 'True'),
-  )
 }
 
 export const clusterTasks = [namespaceLifecycle, nodeOutOfService, aggregatedRole, serviceCidr, admissionPolicy, podGroup, storageMigration]
