@@ -9,6 +9,28 @@ const make = (world: ResourceWorld, name: string, more: object = {}, metadata: o
   world.must(201, 'POST', configMaps, { metadata: { name, ...metadata }, ...more })
 const names = (list: Loose): string[] => list.items.map((item: Loose) => item.metadata.name)
 
+t.test('a request that names no resourceVersion outwaits a slow watch cache', async (t) => {
+  const world = await createResourceWorld()
+  await make(world, 'old')
+  const release = world.store.holdWatches()
+  await make(world, 'new')
+  world.timeline.clock.after(20_000, release)
+  const answers = await Promise.all([
+    world.ask('GET', `${configMaps}/new`),
+    world.ask('GET', configMaps),
+    world.ask('PATCH', `${configMaps}/new`, { data: { a: 'b' } }, patchHeaders('merge')),
+    world.ask('DELETE', `${configMaps}/old`),
+  ])
+  t.same(
+    answers.map(({ code }) => code),
+    [200, 200, 200, 200],
+  )
+  world.store.holdWatches()
+  await make(world, 'never')
+  t.match(await world.must(504, 'GET', `${configMaps}/never`), { reason: 'Timeout', message: /watch cache did not catch up/ })
+  world.stop()
+})
+
 t.test('resourceVersion says how new an answer must be', async (t) => {
   const world = await createResourceWorld()
   const made = await make(world, 'a')

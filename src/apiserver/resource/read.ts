@@ -30,6 +30,8 @@ import { type Selection, selectionOf } from './selection.js'
 
 /** How long a read waits for the watch cache to reach a revision (cacher's blockTimeout). */
 export const freshnessTimeoutMs = 3_000
+/** The same for a request that names no revision: the default request timeout. */
+const catchUpTimeoutMs = 60_000
 const storePageKeysMin = 100
 const storePageKeysMax = 10_000
 
@@ -88,10 +90,20 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
     if (!(await watchCache.reached(revision, freshnessTimeoutMs, caller?.signal))) throw tooLarge(revision, watchCache.revision)
   }
 
+  /** Upstream serves these requests from etcd, so a slow watch cache must not fail them. */
+  const newest = async (caller: Caller | undefined): Promise<void> => {
+    let wanted = Number.POSITIVE_INFINITY
+    for (let waitedMs = 0; waitedMs < catchUpTimeoutMs; waitedMs += freshnessTimeoutMs) {
+      // The store may have become unavailable, or have been rolled back, during the wait.
+      wanted = Math.min(wanted, await watchCache.storeRevision())
+      if (watchCache.has(wanted) || (await watchCache.reached(wanted, freshnessTimeoutMs, caller?.signal))) return
+    }
+    throw timeout(`the watch cache did not catch up with the store: it is at revision ${watchCache.revision} of ${wanted}`, 1)
+  }
+
   const fresh = async (resourceVersion: string, caller?: Caller): Promise<void> => {
-    if (resourceVersion === '0') return
-    const wanted = resourceVersion === '' ? await watchCache.storeRevision() : parseResourceVersion(resourceVersion)
-    await until(wanted, caller)
+    if (resourceVersion === '') return newest(caller)
+    if (resourceVersion !== '0') await until(parseResourceVersion(resourceVersion), caller)
   }
 
   const get = async ({ kind, namespace, name }: ResourceTarget, query: URLSearchParams, caller?: Caller): Promise<StoredItem> => {
@@ -148,7 +160,7 @@ export function createReader({ watchCache, store, converter, clock }: ReaderOpti
         throw badRequest('specifying resource version is not allowed when using continue')
       from = `${prefix}${token.start}`
       if (token.revision > 0) revision = token.revision
-      else await fresh('', caller)
+      else await newest(caller)
     } else if (isExact(options)) {
       revision = parseResourceVersion(options.resourceVersion)
     } else {
