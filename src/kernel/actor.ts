@@ -17,13 +17,12 @@ import type { ActorRef, Context, MonitorEvent } from './context.js'
 import { createDeadLetters, type DeadLetterReason, type DeadLetterReport } from './dead-letters.js'
 import { createDirectory } from './directory.js'
 import type { Envelope } from './envelope.js'
-import { isControl } from './envelope.js'
 import { createFaultBoard, type FaultSpec } from './faults.js'
 import { createFaultyClock, guardClock } from './faulty-clock.js'
 import { createFaultyLink } from './faulty-link.js'
 import { createHandlers } from './handlers.js'
 import type { Link } from './link.js'
-import { createMailbox } from './mailbox.js'
+import { createMailbox, laneOf } from './mailbox.js'
 import { type ClockOffset, OffsetClock } from './offset-clock.js'
 import type { Platform } from './platform.js'
 import { type Causing, createPoisonFilter, culpritOf, isCausing, type PoisonBrief } from './poison.js'
@@ -357,16 +356,11 @@ class Actor implements RunningActor, SessionHost {
 
   received(session: Session, envelope: Envelope): void {
     if (this.#stopped) return
-    const lane = isControl(envelope)
-      ? 'control'
-      : envelope.type === 'call' || envelope.type === 'cast' || envelope.type === 'open'
-        ? 'data'
-        : 'credited'
     if (isCausing(envelope) && this.#poison.blocks(envelope)) {
       const message = `Message rejected: an identical ${envelope.method} message crashed "${this.#self.name}" and is parked`
       return this.#refuse(session, envelope, 'poison', { code: 'PoisonMessage', message })
     }
-    if (this.#mailbox.offer({ session, envelope }, lane)) return this.#pump()
+    if (this.#mailbox.offer({ session, envelope }, laneOf(envelope))) return this.#pump()
     const message = `Message rejected: the mailbox of "${this.#self.name}" is full`
     this.#refuse(session, envelope, 'overloaded', { code: 'Overloaded', message })
   }

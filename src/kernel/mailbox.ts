@@ -1,30 +1,48 @@
 /**
- * What has arrived at an actor and not been handled yet: a control lane, always served first, and a bounded data lane.
- * Overflow policy of the data lane: refuse. The sender is told Overloaded, or the message is a dead letter; stream items
- * are never refused, credit bounds them.
+ * What has arrived at an actor and not been handled yet. The control lane is always served first. The response lane and the data lane take
+ * turns, so that a backlog of requests does not delay the watches that the actor needs to serve them, and neither starves the other.
+ * A full data lane refuses requests: the sender gets Overloaded, or the message is a dead letter. Credit bounds stream items instead.
  */
 import { RingQueue } from '../base/ring-queue.js'
+import { type Envelope, isControl } from './envelope.js'
+
+/** 'credited' is the data lane without its bound. */
+export type Lane = 'control' | 'response' | 'data' | 'credited'
+
+/** What the opener of a stream sends must stay behind its 'open'. */
+export function laneOf(envelope: Envelope): Lane {
+  if (isControl(envelope)) return 'control'
+  if (!('side' in envelope)) return 'data'
+  return envelope.side === 'acceptor' ? 'response' : 'credited'
+}
 
 export interface Mailbox<T> {
   /** False when the message was refused. */
-  offer(message: T, lane: 'control' | 'data' | 'credited'): boolean
+  offer(message: T, lane: Lane): boolean
   take(): T | undefined
   readonly size: number
 }
 
 export function createMailbox<T>(messagesMax: number): Mailbox<T> {
   const control = new RingQueue<T>()
+  const responses = new RingQueue<T>()
   const data = new RingQueue<T>()
+  let tookResponse = false
   return {
     offer(message, lane) {
       if (lane === 'control') control.push(message)
+      else if (lane === 'response') responses.push(message)
       else if (lane === 'data' && data.size >= messagesMax) return false
       else data.push(message)
       return true
     },
-    take: () => control.shift() ?? data.shift(),
+    take() {
+      if (control.size > 0) return control.shift()
+      tookResponse = responses.size > 0 && (!tookResponse || data.size === 0)
+      return (tookResponse ? responses : data).shift()
+    },
     get size() {
-      return control.size + data.size
+      return control.size + responses.size + data.size
     },
   }
 }

@@ -4,7 +4,7 @@ import t from 'tap'
 import { createRandom } from '../../src/base/random.js'
 import { decodeEnvelope, encodeEnvelope } from '../../src/kernel/codec.js'
 import type { Envelope } from '../../src/kernel/envelope.js'
-import { createMailbox } from '../../src/kernel/mailbox.js'
+import { createMailbox, laneOf } from '../../src/kernel/mailbox.js'
 import { createStreamEnd, type StreamHandle } from '../../src/kernel/stream-end.js'
 import { type ChildSpec, checkTree, type SupervisorSpec } from '../../src/kernel/supervision/child-spec.js'
 import { createBackoff, createRestartWindow } from '../../src/kernel/supervision/restart-window.js'
@@ -79,6 +79,27 @@ t.test('a mailbox serves its control lane first, keeps order within a lane and r
   t.same(
     [1, 2, 3, 4, 5, 6].map(() => mailbox.take()),
     ['c1', 'c2', 'd1', 'd2', 'i1', undefined],
+  )
+})
+
+t.test('the streams that an actor opened take turns with its requests', async (t) => {
+  const mailbox = createMailbox<string>(8)
+  const envelopes = {
+    call1: { type: 'call' },
+    call2: { type: 'call' },
+    upload: { type: 'item', side: 'opener' },
+    call3: { type: 'call' },
+    call4: { type: 'call' },
+    event1: { type: 'item', side: 'acceptor' },
+    event2: { type: 'item', side: 'acceptor' },
+    closed: { type: 'close', side: 'acceptor' },
+    result: { type: 'result' },
+  }
+  for (const [name, envelope] of Object.entries(envelopes)) mailbox.offer(name, laneOf(envelope))
+  t.equal(mailbox.size, 9)
+  t.same(
+    Object.keys(envelopes).map(() => mailbox.take()),
+    ['result', 'event1', 'call1', 'event2', 'call2', 'closed', 'upload', 'call3', 'call4'],
   )
 })
 
