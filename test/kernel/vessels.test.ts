@@ -72,6 +72,8 @@ t.test('a heap with a floor is seldom collected as a whole', async (t) => {
     t.ok(few < usual / 2, `${few} with one, ${type}`)
   }
   t.ok((await collections({})) > 2, 'who comes after has none')
+  host.start({ role: 'test', name: 'floored', entry: 'echo', config: {}, heapFloorMiB: 256 })
+  t.ok((await collections({})) > 2, 'a thread that starts at the same time has none')
   await host.close()
 
   const warm = hostOf({ heapMiBDefault: 512, spares: { churning: 1 } })

@@ -3,6 +3,7 @@
  * only delay the store and the API server, which are requested first and which every other actor waits for.
  */
 import { availableParallelism } from 'node:os'
+import { whenNoHeapFloor } from './heap-floor.js'
 
 export interface Launcher {
   /** Runs `launch` when it is its turn; `launch` calls `loaded` once, when the next may begin. */
@@ -18,12 +19,13 @@ export function createLauncher(atOnce = availableParallelism()): Launcher {
       if (!launch) return
       loading++
       let done = false
-      launch(() => {
+      const loaded = (): void => {
         if (done) return
         done = true
         loading--
         next()
-      })
+      }
+      whenNoHeapFloor(() => launch(loaded))
     }
   }
   return {
