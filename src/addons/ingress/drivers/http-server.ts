@@ -32,6 +32,19 @@ const serverOptions = {
 }
 const connectionsMax = 10_000
 
+/**
+ * OpenSSL holds one certificate per key type. The one chosen by SNI joins the default certificate, which is ECDSA, and replaces it only
+ * if it is ECDSA too. So ECDSA has to be the last choice. Node's cipher order already has it after RSA.
+ */
+const signatureAlgorithms = [
+  ...['rsa_pss_rsae', 'rsa_pss_pss', 'rsa_pkcs1'].flatMap((scheme) => [256, 384, 512].map((bits) => `${scheme}_sha${bits}`)),
+  'ed25519',
+  'ed448',
+  'ecdsa_secp256r1_sha256',
+  'ecdsa_secp384r1_sha384',
+  'ecdsa_secp521r1_sha512',
+].join(':')
+
 export class HttpIngressServer implements IngressServer {
   readonly #router: Router
   readonly #proxy: ReverseProxy
@@ -81,6 +94,8 @@ export class HttpIngressServer implements IngressServer {
       ...serverOptions,
       cert: this.#defaultKeyPair.certificate,
       key: this.#defaultKeyPair.key,
+      sigalgs: signatureAlgorithms,
+      honorCipherOrder: true,
       SNICallback: (name, done) => done(null, this.#contextOf(this.#router.certificate(name.toLowerCase()) ?? this.#defaultKeyPair)),
     })
   }
