@@ -5,7 +5,7 @@ import t from 'tap'
 import { apiOf, startCluster, until } from '../support/cluster.js'
 
 /** A bulk endpoint that can be down, and that throttles every 100th document once. */
-const sink = { isUp: false, documents: new Map(), seen: new Set() }
+const sink = { isUp: false, isBlocked: false, documents: new Map(), seen: new Set() }
 const server = createServer(async (request, response) => {
   const lines = (await text(request).catch(() => ''))
     .split('\n')
@@ -16,6 +16,7 @@ const server = createServer(async (request, response) => {
   response.setHeader('content-type', 'application/json').end(JSON.stringify({ items }))
 })
 function createDocument(id, document) {
+  if (sink.isBlocked) return { status: 403, error: { type: 'cluster_block_exception', reason: '\n\tRoot causes:\n\t\tthe disk is full' } }
   if (sink.documents.has(id)) return { status: 409 }
   if (!sink.seen.has(id) && sink.seen.add(id).size % 100 === 0) return { status: 429, error: { type: 'rejected_execution_exception' } }
   if (document.message === 'refuse me') return { status: 400, error: { type: 'mapper_parsing_exception', reason: 'bad field' } }
@@ -46,7 +47,12 @@ await t.test('an unreachable sink gives an event, and collection continues', asy
   await runPod('short', 'echo refuse me; printf "no newline"', { initContainers: [container('init', 'echo first >&2')] })
   t.same(await collected('short', 3), ['first', 'refuse me', 'no newline'])
   t.match((await event('LogExportFailed')).message, /^Cannot export logs to http:\/\/127.0.0.1:\d+\/troupe-logs: \w/)
+  sink.isBlocked = true
   sink.isUp = true
+  const failures = () => cluster.client.list('events', { fieldSelector: 'reason=LogExportFailed' })
+  const { message } = await until('the refusal', async () => (await failures()).find((one) => one.message.includes('cluster_block')))
+  t.match(message, 'Root causes: the disk is full', 'on one line, because kubectl prints only the first')
+  sink.isBlocked = false
   t.match((await event('LogsDropped')).message, 'bad field')
 })
 

@@ -72,7 +72,8 @@ export class Exporter {
         await this.flush()
         backoff.reset()
       } catch (error) {
-        const message = `Cannot export logs to ${this.#position.destination}: ${messageOf(error)}`
+        // Elasticsearch's client puts the cause on a later line, which kubectl does not print.
+        const message = `Cannot export logs to ${this.#position.destination}: ${messageOf(error).replace(/\s+/g, ' ')}`
         context.problem?.('export', message)
         this.#warn('LogExportFailed', message)
       }
