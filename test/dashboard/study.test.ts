@@ -1,5 +1,6 @@
 /** The Study view in Chromium, against a real cluster. */
 import t from 'tap'
+import { gutter } from '../../src/trace/viewer/layout.js'
 import { openDashboard, withoutChromium } from '../support/dashboard.js'
 
 const timeout = 240_000
@@ -21,6 +22,18 @@ t.test('the Study view', { skip: withoutChromium, timeout }, async (t) => {
   t.match(await page.locator('#details').textContent(), 'NoLostUpdate', 'opens on the violation')
   t.match(await page.locator('#question').textContent(), 'Both deposits succeed')
   await screenshot('study')
+
+  await page.keyboard.press('/')
+  await page.keyboard.type('PUT')
+  t.equal(await page.getByLabel('Search events').inputValue(), 'PUT', "the viewer's keys work before it has the focus")
+  await page.getByLabel('Search events').clear()
+  await page.keyboard.press('Escape')
+  await page.keyboard.press('?')
+  t.match(await page.getByRole('dialog').textContent(), /Play or pause.*First violation/)
+  await page.keyboard.press('Escape')
+  await click('Keyboard shortcuts')
+  await page.keyboard.press('Escape')
+  await page.getByRole('dialog').waitFor({ state: 'hidden' })
 
   await click('Rewind')
   const start = await position()
@@ -62,6 +75,22 @@ t.test('the Study view', { skip: withoutChromium, timeout }, async (t) => {
   await shows('Simulated run, seed 7')
   t.match(await page.locator('#details').textContent(), /killed by the scenario.*leader, term/)
   await screenshot('study-seed')
+
+  // In a narrow window each label is drawn beside its event.
+  const labels = await page.evaluateHandle(() => {
+    const drawn = []
+    const { fillText } = CanvasRenderingContext2D.prototype
+    CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {
+      if (text.startsWith('append')) drawn.push({ x, right: x + this.measureText(text).width, width: this.canvas.width })
+      fillText.call(this, text, x, y)
+    }
+    return drawn
+  })
+  await page.setViewportSize({ width: 1150, height: 860 })
+  await page.waitForFunction((drawn) => drawn.length > 0, labels)
+  const misplaced = (await labels.jsonValue()).filter(({ x, right, width }) => x < gutter || right > width)
+  t.same(misplaced, [], 'no label covers the times or leaves the diagram')
+  await screenshot('study-narrow')
 
   await page.getByRole('link', { name: 'Split brain' }).click()
   await page.getByRole('heading', { name: 'Split brain' }).waitFor()

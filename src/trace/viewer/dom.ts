@@ -87,12 +87,13 @@ export interface InputEvent {
   readonly offsetY: number
   readonly buttons: number
   readonly pointerId: number
-  composedPath(): readonly [Element, ...unknown[]]
+  composedPath(): readonly [Element, ...Partial<Element>[]]
   stopPropagation(): void
   preventDefault(): void
 }
 
-interface Document {
+interface Document
+  extends Record<'addEventListener' | 'removeEventListener', (type: 'keydown', listener: (event: InputEvent) => void) => void> {
   readonly documentElement: Element
   getElementById(id: string): Element | null
   createElement(name: string): Element
@@ -107,7 +108,6 @@ type Observer = new (listener: () => void) => { observe(target: Element, options
 
 interface Window {
   readonly devicePixelRatio: number
-  addEventListener(type: string, listener: (event: InputEvent) => void): void
   requestAnimationFrame(run: () => void): number
   getComputedStyle(element: Element): Style
   matchMedia(query: string): Record<'addEventListener' | 'removeEventListener', (type: 'change', listener: () => void) => void>

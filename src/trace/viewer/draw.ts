@@ -171,13 +171,15 @@ function timeText(at: number): string {
 /** An event's text, in the description column or else beside the event on an opaque background. */
 function label(pen: Pen, scene: Scene, record: TraceRecord, at: { i: number; x: number; y: number; width: number }): void {
   const { palette, matches, layout } = scene
+  const isInline = layout.descriptionX === undefined
   let x = layout.descriptionX ?? Math.max(gutter, at.x + 9)
+  const leftEnd = Math.min(at.x, at.width) - 9
   for (const [words, colour, weight] of rowText(scene, record, at.i)) {
     pen.font = font(12, weight)
-    const isInline = layout.descriptionX === undefined
-    const text = ellipsize(pen, words, isInline ? 420 : at.width - x - 8)
+    const room = at.width - x - 8
+    const text = ellipsize(pen, words, isInline ? Math.min(420, Math.max(room, leftEnd - gutter)) : room)
     const size = pen.measureText(text).width
-    if (isInline && x + size > at.width) x = Math.min(at.x, at.width) - 9 - size
+    if (isInline && size > room) x = leftEnd - size
     pen.fillStyle = palette.of(matches.has(at.i) ? 'match' : 'bg')
     if (isInline || matches.has(at.i)) pen.fillRect(x, at.y - 7, size, 14)
     pen.fillStyle = colour

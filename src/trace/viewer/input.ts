@@ -1,5 +1,5 @@
 /** Maps keys, the pointer and the toolbar to the viewer's commands. */
-import { type Canvas, element, type InputEvent, type Root } from './dom.js'
+import { type Canvas, element, type InputEvent, page, type Root } from './dom.js'
 import type { Viewport } from './viewport.js'
 
 export interface Commands {
@@ -26,18 +26,21 @@ export interface Commands {
 
 const lineHeight = 18
 
-export function listen(commands: Commands, keyboard: Pick<Root, 'addEventListener'>): void {
+/** Returns a function that stops listening to the page's keys. */
+export function listen(commands: Commands): () => void {
   listenToPointer(commands)
   listenToControls(commands)
-  keyboard.addEventListener('keydown', (event) => {
+  const onKey = (event: InputEvent): void => {
     if (event.ctrlKey || event.metaKey || event.altKey) return
     // The embedding page cannot see into the shadow root, and would take these keys for its shortcuts.
-    if (isTyping(event) || element(commands.root, 'keys').open) return event.stopPropagation()
+    if (isTyping(event) || event.composedPath().some(({ tagName }) => tagName === 'DIALOG')) return event.stopPropagation()
     const run = keyOf(event, commands)
     if (!run) return
     event.preventDefault()
     run()
-  })
+  }
+  page.addEventListener('keydown', onKey)
+  return () => page.removeEventListener('keydown', onKey)
 }
 
 /** Keys belong to the field that has the focus; Escape leaves it. */

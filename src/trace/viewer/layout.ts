@@ -3,7 +3,8 @@
 /** The width of the time column. */
 export const gutter = 76
 export const rowHeight = 20
-const descriptionWidthMin = 340
+const descriptionWidth = { preferred: 340, min: 280 }
+const laneWidthMin = 72
 
 export interface Layout {
   readonly laneWidth: number
@@ -15,7 +16,8 @@ export interface Layout {
 export function layoutOf(laneCount: number, width: number): Layout {
   const lanes = Math.max(1, laneCount)
   const room = width - gutter
-  const laneWidth = Math.min(160, Math.max(104, (room * 0.46) / lanes), (room - descriptionWidthMin) / lanes)
-  if (laneWidth >= 72) return { laneWidth, headHeight: 48, descriptionX: gutter + lanes * laneWidth + 12 }
+  const fitting = Math.min(160, Math.max(104, (room * 0.46) / lanes), (room - descriptionWidth.preferred) / lanes)
+  const laneWidth = Math.max(laneWidthMin, fitting)
+  if (room - lanes * laneWidth >= descriptionWidth.min) return { laneWidth, headHeight: 48, descriptionX: gutter + lanes * laneWidth + 12 }
   return { laneWidth: Math.max(34, Math.min(170, (room - 40) / lanes)), headHeight: 122, descriptionX: undefined }
 }

@@ -1,7 +1,10 @@
 /** The viewer's elements. An embedding page can fill the slots `controls` and `panel`. */
 import { type Element, make } from './dom.js'
 
-const shortcuts = [
+/** The keys are separated by spaces. */
+export type Shortcut = readonly [keys: string, action: string]
+
+const shortcuts: readonly Shortcut[] = [
   ['↓ ↑', 'Next or previous event of the same actor; with Shift, of any actor'],
   ['← →', "Go to the message's sender or receiver"],
   ['r o', "Follow the event's request or object"],
@@ -12,7 +15,7 @@ const shortcuts = [
   ['t + - 0', 'Time scale; zoom in and out (also Ctrl+wheel); whole run'],
   ['PgUp PgDn Home End', 'Scroll (Shift+wheel scrolls sideways)'],
   ['x d', 'Switch run; go to the first difference'],
-] as const
+]
 
 const textField = { autocomplete: 'off', spellcheck: 'false' }
 const group = (...children: Element[]) => make('span', { class: 'group' }, ...children)
@@ -71,8 +74,8 @@ function panel(): Element {
   )
 }
 
-export function viewerMarkup(): Element[] {
-  const rows = shortcuts.map(([keys, action]) =>
+export function viewerMarkup(pageShortcuts: readonly Shortcut[]): Element[] {
+  const rows = [...pageShortcuts, ...shortcuts].map(([keys, action]) =>
     make('tr', {}, make('td', {}, ...keys.split(' ').map((key) => make('kbd', {}, key))), make('td', {}, action)),
   )
   const stage = make(

@@ -13,7 +13,7 @@ import { attachRoot, browser, button, type Canvas, type Element, element, make, 
 import { drawDiagram } from './draw.js'
 import { type Commands, listen } from './input.js'
 import { rowHeight } from './layout.js'
-import { viewerMarkup } from './markup.js'
+import { type Shortcut, viewerMarkup } from './markup.js'
 import { drawMap } from './minimap.js'
 import { createModel, type Model } from './model.js'
 import { type PanelActions, showDetails, showFilters, showStatus } from './panel.js'
@@ -22,8 +22,10 @@ import { viewerStyle } from './style.js'
 import { Viewport } from './viewport.js'
 
 export interface ViewerOptions {
-  /** The viewer is part of a larger page: it handles keys only while it has the focus, and offers no comparison. */
+  /** The viewer is part of a larger page: it offers no comparison. */
   readonly embedded?: boolean
+  /** The page's own keys, which the help lists first. */
+  readonly shortcuts?: readonly Shortcut[]
 }
 
 export class TraceViewer implements Commands, PanelActions {
@@ -40,8 +42,8 @@ export class TraceViewer implements Commands, PanelActions {
   #isDrawPending = false
 
   /** `host` is an element of the page that has a height and no shadow root yet. */
-  constructor(host: object, file: TraceFile, { embedded = false }: ViewerOptions = {}) {
-    this.root = attachRoot(host, viewerStyle, viewerMarkup())
+  constructor(host: object, file: TraceFile, { embedded = false, shortcuts = [] }: ViewerOptions = {}) {
+    this.root = attachRoot(host, viewerStyle, viewerMarkup(shortcuts))
     this.#model = createModel(readRun(file.header, file.records))
     this.#palette = readPalette(this.#element('swatch'))
     this.viewport = new Viewport(
@@ -50,11 +52,15 @@ export class TraceViewer implements Commands, PanelActions {
       () => this.#draw(),
     )
     this.#element('compare').hidden = embedded
-    listen(this, embedded ? this.root : browser)
-    this.close = observeAppearance(this.#element('stage'), () => {
+    const stopListening = listen(this)
+    const stopObserving = observeAppearance(this.#element('stage'), () => {
       this.#palette = readPalette(this.#element('swatch'))
       this.viewport.scrollBy(0)
     })
+    this.close = () => {
+      stopListening()
+      stopObserving()
+    }
     this.#showRun()
     this.#focusOn(this.#model.run.records.findIndex(isIncident))
   }

@@ -15,13 +15,14 @@ type Move = 'step' | 'back' | 'restart' | 'incident' | 'end'
 const stepDelaysMs = { Slow: 1_000, Normal: 350, Fast: 40 }
 /** A key that is held down must not queue up minutes of work. */
 const pendingMax = 3
+const shortcuts = [['p s b f', 'Play or pause; step; back; fork']] as const
 
 export function Player({ run, session }: Props) {
   const host = useRef<HTMLDivElement>(null)
   const viewer = useRef<TraceViewer | undefined>(undefined)
   useLayoutEffect(() => {
     if (viewer.current) viewer.current.update(run.trace)
-    else if (host.current) viewer.current = new TraceViewer(host.current, run.trace, { embedded: true })
+    else if (host.current) viewer.current = new TraceViewer(host.current, run.trace, { embedded: true, shortcuts })
   }, [run.trace])
   useLayoutEffect(() => () => viewer.current?.close(), [])
   const move = (type: Move): void => {
