@@ -149,6 +149,16 @@ t.test('a StatefulSet rolls back to exactly its earlier template', async (t) => 
   t.strictSame((await cluster.client.get('statefulset/db')).spec.template, first.spec.template)
 })
 
+t.test('the owner tree does not measure the nodes', async (t) => {
+  await call('resources/owners', ref('configmaps', 'settings'))
+  t.ok((await cluster.actors()).find(({ name }) => name === 'metrics-addon').dormant)
+})
+
+t.test('the log of a pod without a node gives that as the reason', async (t) => {
+  await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'waiting' }, spec: podSpec({ schedulerName: 'absent' }) })
+  t.match(await firstFrame('pods/log', { ...ref('pods', 'waiting'), container: 'main' }), { error: { message: 'has no node yet' } })
+})
+
 t.test('every kind can be listed, and its first object opened', async (t) => {
   const opened = []
   for (const { type } of await call('resources/kinds', {})) {

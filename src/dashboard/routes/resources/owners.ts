@@ -29,8 +29,9 @@ async function membersOf({ connection, options }: Scope, resource: ResourceType)
 
 export async function ownerTrees(scope: Scope): Promise<OwnerNode[]> {
   const byUid = new Map<string, Member>()
+  // Kinds without a watch, such as PodMetrics, are computed for each request and take no part in ownership.
   for (const resource of await listableResources(scope.connection))
-    if (!['Event', 'ComponentStatus'].includes(resource.kind))
+    if (resource.kind !== 'Event' && resource.verbs.includes('watch'))
       for (const member of await membersOf(scope, resource)) if (member.uid) byUid.set(member.uid, member)
   const subject = byUid.get(scope.object.metadata.uid ?? '')
   return subject ? treesAround(subject, byUid) : []

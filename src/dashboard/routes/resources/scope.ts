@@ -1,6 +1,6 @@
 /** The Resources view's access to the API: HTTPS, as the administrator. */
 import { CodedError } from '../../../base/errors.js'
-import { discover } from '../../../client/discovery.js'
+import { type DiscoveredResource, discover } from '../../../client/discovery.js'
 import type { ResourceType } from '../../../client/resources.js'
 import { apiErrorOf } from '../../../client/status-error.js'
 import { Connection } from '../../../cluster/testing/connection.js'
@@ -19,7 +19,7 @@ export const connect = ({ parts, signal }: Backend): Connection => new Connectio
 
 export const typeOf = ({ resource, group }: ResourceType): string => (group ? `${resource}.${group}` : resource)
 
-export async function listableResources({ client }: Connection): Promise<ResourceType[]> {
+export async function listableResources({ client }: Connection): Promise<DiscoveredResource[]> {
   return (await discover(client)).resources.filter(({ verbs }) => verbs.includes('list'))
 }
 
@@ -40,6 +40,8 @@ export async function openStream({ transport }: Connection, path: string, header
 async function errorOf(status: number, body: AsyncIterable<Uint8Array>): Promise<Error> {
   const chunks: Uint8Array[] = []
   for await (const chunk of body) chunks.push(chunk)
+  // Only the log of an unscheduled pod has this status.
+  if (status === 204) return new CodedError('NotRunning', 'The pod has no node yet. The Scheduling tab shows why')
   const text = Buffer.concat(chunks).toString()
   return text.startsWith('{') ? apiErrorOf(JSON.parse(text)) : new CodedError('RequestFailed', `HTTP ${status}: ${text}`)
 }
