@@ -87,6 +87,43 @@ test('Resources scales, edits with a diff, rolls back and shows owners', async (
   await screenshot('owners')
 })
 
+test('the Replicas field follows a later change by another client', async (t) => {
+  await cluster.apply(deployment('idle', 0, { ...spec('1m'), schedulerName: 'absent' }))
+  await visit('resources?type=deployments.apps&object=default/idle')
+  const field = page.getByLabel('Replicas', { exact: true })
+  await see('0/0', region('idle'))
+  await field.fill('1')
+  await click('Scale')
+  await see('0/1', region('idle'))
+  await cluster.client.patch('deployment/idle', { spec: { replicas: 0 } })
+  await see('0/0', region('idle'))
+  t.equal(await field.inputValue(), '0')
+})
+
+test('durations and quantities sort by their value', async (t) => {
+  const names = ['small', 'medium', 'large']
+  const event = (name, seconds) => ({
+    apiVersion: 'v1',
+    kind: 'Event',
+    metadata: { name },
+    involvedObject: { namespace: 'default' },
+    reason: `sorted-${name}`,
+    firstTimestamp: new Date(Date.now() - seconds * 1000).toISOString(),
+  })
+  const volume = (name, storage) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: `sorted-${name}` },
+    spec: { capacity: { storage }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/unused' } },
+  })
+  await cluster.apply(names.flatMap((name, i) => [event(name, [1_800, 18_000, 180_000][i]), volume(name, ['500Mi', '20Gi', '1Ti'][i])]))
+  for (const [query, kind] of Object.entries({ 'events&sort=Last+Seen': 'Event', 'persistentvolumes&sort=Capacity': 'PersistentVolume' })) {
+    await visit(`resources?q=sorted-&type=${query}`)
+    await see('3 of', region(kind))
+    t.match(await rows().allTextContents(), names, kind)
+  }
+})
+
 test('the terminal runs a shell on a tty', async () => {
   await visit('resources?object=default/shell&tab=Terminal')
   await click('Connect')
@@ -161,6 +198,24 @@ test('Logs finds the lines of a deleted pod', async (t) => {
   await see('1 line, live')
   await visit('logs?regex=on&q=(')
   t.match(await page.getByRole('alert').textContent(), /regex|regular/)
+})
+
+test('Older reaches every line of a millisecond that fills a page', async (t) => {
+  // A real container's speed depends on the machine, so the test answers the searches.
+  const all = Array.from({ length: 1_200 }, (_, i) => ({ at: 1_000, source: 'actor', actor: 'fast', message: `line-${i}` }))
+  await page.route('**/api/logs/search', (route) => {
+    const { until = 1_000, limit } = route.request().postDataJSON().query
+    const found = all.filter(({ at }) => at <= until)
+    return route.fulfill({ json: { result: { records: found.slice(-limit), truncated: found.length > limit } } })
+  })
+  t.teardown(() => page.unrouteAll())
+  await visit('logs')
+  await see('line-1199')
+  await click('Older')
+  await see('500 lines, until')
+  await click('Older')
+  await see(/^(0|1,200) lines, until/)
+  t.equal(await page.locator('.log-line').count(), 1_200)
 })
 
 test('a long list renders only its visible rows, and works by keyboard', async (t) => {
@@ -281,6 +336,16 @@ test('the page works while the API server is dead, and lists resume afterwards',
   await see('API server not responding')
   await visit('actors?actor=apiserver')
   await click('Start')
+  await see(/^Live$/)
+})
+
+test('the header and the lists report a store without a quorum', async () => {
+  await visit('resources?type=configmaps')
+  await cluster.chaos.inject({ type: 'pause', actors: ['store-1', 'store-2'] })
+  await see('Store not responding')
+  await see('The list will update when it is back')
+  await screenshot('store-down')
+  await click('Heal all')
   await see(/^Live$/)
 })
 

@@ -7,6 +7,8 @@ export interface ClusterSummary {
   readonly degraded: boolean
   /** Whether the API server responded to the last health check. */
   readonly apiResponds: boolean
+  /** Whether the API server could read from its store in that check. It cannot without a quorum. */
+  readonly storeResponds: boolean
   /** The cluster's time, which clock.advance() moves. Milliseconds since 1970. */
   readonly now: number
   readonly faults: readonly { readonly id: string; readonly fault: Fault; readonly actors: readonly string[] }[]

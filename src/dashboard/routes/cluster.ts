@@ -6,12 +6,14 @@ const periodMs = 500
 const healthTimeoutMs = 2_000
 
 export function clusterRoutes({ cluster, parts, clock }: Backend): Routes<ClusterApi> {
-  let apiResponds = true
+  let health = { apiResponds: true, storeResponds: true }
   let isChecking = false
   const checkApi = async (): Promise<void> => {
     isChecking = true
     const signal = AbortSignal.timeout(healthTimeoutMs)
-    apiResponds = await parts.https.request({ method: 'GET', path: '/livez/ping' }, { signal }).then(Boolean, () => false)
+    const check = (name: string) => parts.https.request({ method: 'GET', path: `/livez/${name}` }, { signal }).catch(() => undefined)
+    const [api, store] = await Promise.all([check('ping'), check('etcd')])
+    health = { apiResponds: api !== undefined, storeResponds: store !== undefined && store.status !== 500 }
     isChecking = false
   }
   const summary = () => {
@@ -21,7 +23,7 @@ export function clusterRoutes({ cluster, parts, clock }: Backend): Routes<Cluste
       name,
       runtime: runtime.name,
       degraded: state === 'degraded',
-      apiResponds,
+      ...health,
       now: cluster.clock.now().getTime(),
       ...chaos.active(),
     }

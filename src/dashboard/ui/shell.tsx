@@ -5,7 +5,7 @@ import { messageOf } from '../../base/errors.js'
 import type { ClusterSummary } from '../protocol/cluster.js'
 import { Action, Toast } from './components/action.js'
 import { Badge, Dialog, Empty, Facts, Notice } from './components/basics.js'
-import { clusterApi, summary } from './lib/cluster.js'
+import { clusterApi, summary, unresponsive } from './lib/cluster.js'
 import { useShortcuts } from './lib/keyboard.js'
 import { href, useRoute } from './lib/router.js'
 import { isRefused, signIn } from './lib/session.js'
@@ -69,7 +69,8 @@ function Header({ view }: { view: View | undefined }) {
 }
 
 function Health({ cluster }: { cluster: ClusterSummary }) {
-  if (!cluster.apiResponds) return <Badge tone="bad">API server not responding</Badge>
+  const component = unresponsive(cluster)
+  if (component) return <Badge tone="bad">{component} not responding</Badge>
   return cluster.degraded ? <Badge tone="warn">Degraded</Badge> : <Badge tone="ok">Live</Badge>
 }
 

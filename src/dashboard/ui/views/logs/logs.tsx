@@ -11,7 +11,8 @@ import { href, hrefWith, type Params, setParams, useRoute } from '../../lib/rout
 
 const logsApi = apiClient<LogsApi>('logs')
 
-const limit = 500
+const pageLines = 500
+const burstLines = 10_000
 const fields = { namespace: 'Namespace', pod: 'Pod, such as web-*', selector: 'Labels, such as app=web', actor: 'Actor' }
 const menus = [
   {
@@ -37,7 +38,8 @@ const menus = [
 
 export function LogsView() {
   const { params } = useRoute()
-  const { q, regex, namespace, pod, selector, actor, minutes, source, until } = params
+  const { q, regex, namespace, pod, selector, actor, minutes, source, until, burst } = params
+  const limit = burst ? burstLines : pageLines
   const query = { [regex ? 'regex' : 'text']: q, namespace, pod, selector, actor, source, until: until && Number(until), limit } as LogQuery
   const remote = logsApi.useCall('search', { query, withinMs: Number(minutes ?? 0) * 60_000 }, { everyMs: until ? undefined : 2_000 })
   if (remote.error?.code === 'AddonDisabled')
@@ -50,7 +52,7 @@ export function LogsView() {
       </Card>
     )
   return (
-    <Card title="Logs" class="logs fill" tools={remote.data && <Paging result={remote.data} until={Number(until)} />}>
+    <Card title="Logs" class="logs fill" tools={remote.data && <Paging result={remote.data} until={Number(until)} limit={limit} />}>
       <SearchForm params={params} />
       {remote.error?.code === 'InvalidOption' ? (
         <Notice>{remote.error.message}</Notice>
@@ -73,14 +75,18 @@ export function LogsView() {
   )
 }
 
-function Paging({ result: { records, truncated }, until }: { result: LogSearchResult; until: number }) {
-  const showUntil = (at: number | undefined) => () => setParams({ until: at?.toString() })
+function Paging({ result: { records, truncated }, until, limit }: { result: LogSearchResult; until: number; limit: number }) {
+  const showUntil = (at: number | undefined) => () => setParams({ until: at?.toString(), burst: undefined })
+  const oldest = records[0]?.at
+  // Pages end at a time, so a millisecond that fills a page needs a longer one.
+  const showBurst = () => setParams({ burst: 'on' })
+  const showOlder = oldest !== until ? showUntil(oldest) : limit < burstLines ? showBurst : showUntil(until - 1)
   return (
     <>
       <span class="muted">
         {plural(records.length, 'line')}, {until ? `until ${timeOfDay(until)}` : 'live'}
       </span>
-      <button type="button" disabled={!truncated} onClick={showUntil(records[0]?.at === until ? until - 1 : records[0]?.at)}>
+      <button type="button" disabled={!truncated} onClick={showOlder}>
         Older
       </button>
       <button type="button" disabled={!until && records.length === 0} onClick={showUntil(until ? undefined : records.at(-1)?.at)}>
@@ -94,7 +100,7 @@ function Paging({ result: { records, truncated }, until }: { result: LogSearchRe
 function SearchForm({ params }: { params: Params }) {
   const [values, setValues] = useState(params)
   useLayoutEffect(() => setValues(params), [params])
-  const search = (changes: Params = {}) => setParams({ ...values, ...changes, until: undefined })
+  const search = (changes: Params = {}) => setParams({ ...values, ...changes, until: undefined, burst: undefined })
   const text = (name: string, label: string) => ({
     'aria-label': label,
     placeholder: label,

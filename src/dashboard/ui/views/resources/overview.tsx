@@ -1,6 +1,6 @@
 /** The tabs that every kind has, apart from YAML. */
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import type { OwnerNode } from '../../../protocol/resources.js'
 import { Action } from '../../components/action.js'
 import { Badge, Empty, Facts, Loaded } from '../../components/basics.js'
@@ -44,19 +44,13 @@ export function Overview(props: TabProps) {
 }
 
 function Scale({ target, object, refresh }: TabProps) {
-  const [typed, setTyped] = useState<{ text: string; over: number | undefined }>()
-  const text = typed && typed.over === object.replicas ? typed.text : String(object.replicas)
+  const [text, setText] = useState(String(object.replicas))
+  useLayoutEffect(() => setText(String(object.replicas)), [object.replicas])
   const scale = () => resourcesApi.call('scale', { ...target, replicas: Number(text) }).then(refresh)
   return (
     <form class="toolbar row">
       <label>
-        Replicas{' '}
-        <input
-          type="number"
-          min="0"
-          value={text}
-          onInput={({ currentTarget }) => setTyped({ text: currentTarget.value, over: object.replicas })}
-        />
+        Replicas <input type="number" min="0" value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
       </label>
       <Action submit disabled={text === '' || Number(text) === object.replicas} done={`Scaled ${target.name} to ${text}`} run={scale}>
         Scale

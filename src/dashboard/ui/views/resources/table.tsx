@@ -3,7 +3,7 @@ import type { Kind, Row } from '../../../protocol/resources.js'
 import { Card, Empty, Loaded, Notice } from '../../components/basics.js'
 import { Filter } from '../../components/filter.js'
 import { List } from '../../components/list.js'
-import { summary } from '../../lib/cluster.js'
+import { summary, unresponsive } from '../../lib/cluster.js'
 import { age, count, plural } from '../../lib/format.js'
 import { setParams, useRoute } from '../../lib/router.js'
 import { useStore } from '../../lib/store.js'
@@ -27,7 +27,8 @@ export function ObjectTable({ type, kind, namespace }: { type: string; kind: Kin
   const isNamespaced = kind?.namespaced === true
   const fields = useMemo(() => (table ? fieldsOf(table, isNamespaced && !namespace) : []), [table, isNamespaced])
   const rows = useMemo(() => arrange([...(table?.rows.values() ?? [])], fields, q, sort), [fields, q, sort])
-  const isStale = useStore(summary)?.apiResponds === false
+  const cluster = useStore(summary)
+  const missing = cluster && unresponsive(cluster)
   const tools = (
     <>
       {table && (
@@ -49,8 +50,8 @@ export function ObjectTable({ type, kind, namespace }: { type: string; kind: Kin
   )
   return (
     <Card title={kind?.kind ?? type} class="objects" tools={tools}>
-      {isStale && <Notice tone="warn">The API server is not responding. The list will update when it is back.</Notice>}
-      <Loaded remote={isStale ? { ...remote, error: undefined } : remote}>
+      {missing && <Notice tone="warn">{missing} unavailable. The list will update when it is back.</Notice>}
+      <Loaded remote={missing ? { ...remote, error: undefined } : remote}>
         {() => (rows.length > 0 ? <Rows fields={fields} rows={rows} /> : empty)}
       </Loaded>
     </Card>
