@@ -14,6 +14,12 @@ function secondsOf(text: string): number | undefined {
   return [...text.matchAll(/(\d+)(\D)/g)].reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitSeconds[unit] ?? 0), 0)
 }
 
+/** Parsing is slow, above all when it fails, so it is left to text with a unit. */
+function quantityOf(text: string): number | undefined {
+  if (/^-?\d+(\.\d+)?$/.test(text)) return Number(text)
+  return /^-?\d+(\.\d+)?([numk]|[KMGTPE]i?)$/.test(text) ? Quantity.tryParse(text)?.toNumber() : undefined
+}
+
 /** The ways to sort by a cell. A placeholder such as <none> comes first in each. */
 interface Order {
   readonly text: string
@@ -23,7 +29,7 @@ interface Order {
 
 function orderOf(cell: string): Order {
   if (/^(<\w+>)?$/.test(cell)) return { text: '', quantity: Number.NEGATIVE_INFINITY, seconds: Number.NEGATIVE_INFINITY }
-  return { text: sortable(cell), quantity: /^-?\d/.test(cell) ? Quantity.tryParse(cell)?.toNumber() : undefined, seconds: secondsOf(cell) }
+  return { text: sortable(cell), quantity: quantityOf(cell), seconds: secondsOf(cell) }
 }
 
 interface Keys {
