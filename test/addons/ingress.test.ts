@@ -1,5 +1,4 @@
 /** Routing, TLS and bad input. The backends are servers in this process, behind ExternalName Services. */
-import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import http from 'node:http'
 import https from 'node:https'
@@ -7,10 +6,10 @@ import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { WebSocket, WebSocketServer } from 'ws'
 import { selfSignedKeyPair } from '../../src/cluster/drivers/self-signed.js'
-import { issueCertificate } from '../../src/cluster/drivers/x509.js'
 import { startCluster, until } from '../support/cluster.js'
 import { eventOf } from '../support/events.js'
 import { addressOf, ingress, object, rule, send } from '../support/ingress.js'
+import { keyPairsOfEachType } from '../support/key-types.js'
 
 t.setTimeout(300_000)
 const servers = {}
@@ -137,25 +136,8 @@ t.test('TLS by SNI, with missing, broken and renewed Secrets', async (t) => {
 })
 
 t.test('a certificate is served whatever the type of its key', async (t) => {
-  const issuer = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const keys = {
-    rsa: generateKeyPairSync('rsa', { modulusLength: 2048 }),
-    p384: generateKeyPairSync('ec', { namedCurve: 'P-384' }),
-    ed25519: generateKeyPairSync('ed25519'),
-  }
-  for (const [name, { publicKey, privateKey }] of Object.entries(keys)) {
-    const certificate = issueCertificate({
-      subject: { commonName: name },
-      issuer: { commonName: 'issuer' },
-      usage: 'server',
-      publicKey,
-      issuerPublicKey: issuer.publicKey,
-      signingKey: issuer.privateKey,
-      serialNumber: Uint8Array.of(1),
-      notBefore: new Date(0),
-      notAfter: new Date('2100-01-01'),
-    })
-    await cluster.apply(secret(name, { certificate, key: privateKey.export({ type: 'pkcs8', format: 'pem' }) }))
+  for (const { name, ...keyPair } of keyPairsOfEachType('key')) {
+    await cluster.apply(secret(name, keyPair))
     await create(ingress(name, { tls: [{ secretName: name }], rules: [rule(`${name}.test`, path('/', 'a'))] }))
     for (const maxVersion of ['TLSv1.2', 'TLSv1.3'])
       await until(`${name} on ${maxVersion}`, async () => (await get(`https://${name}.test/`, { maxVersion })).subject === name)

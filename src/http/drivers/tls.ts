@@ -1,5 +1,7 @@
 /** How the listener's TLS is set up: its own certificate, others by the name that a client calls, and the ciphers that are spoken. */
-import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { createPrivateKey } from 'node:crypto'
+import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { sniPreferences } from '../../base/sni.js'
 import type { ListenOptions, NamedCertificate } from '../listener.js'
 
 /** Options of a server that shows the right certificate to everybody. */
@@ -14,7 +16,9 @@ export function tlsOptions(options: ListenOptions): SecureContextOptions & { SNI
     context: createSecureContext({ ...shared, cert: one.certificate, key: one.key }),
   }))
   const own = { ...shared, cert: options.certificate, key: options.key }
-  return named.length === 0 ? own : { ...own, SNICallback: (name, done) => done(null, contextFor(name, named)) }
+  if (named.length === 0) return own
+  const preferences = sniPreferences(createPrivateKey(options.key).asymmetricKeyType, shared.ciphers ?? DEFAULT_CIPHERS)
+  return { ...own, ...preferences, SNICallback: (name, done) => done(null, contextFor(name, named)) }
 }
 
 type SniCallback = (name: string, done: (error: Error | null, context?: SecureContext) => void) => void

@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { createServer, IncomingMessage, type Server, ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
-import { createSecureContext, type SecureContext } from 'node:tls'
+import { createSecureContext, DEFAULT_CIPHERS, type SecureContext } from 'node:tls'
+import { sniPreferences } from '../../../base/sni.js'
 import { listenAddress } from '../class.js'
 import type { Forward, IngressServer, KeyPair, Reply, RequestTarget, Router, Scheme } from '../server.js'
 import { type Dial, ReverseProxy } from './proxy.js'
@@ -31,19 +32,6 @@ const serverOptions = {
   noDelay: true,
 }
 const connectionsMax = 10_000
-
-/**
- * OpenSSL holds one certificate per key type. The one chosen by SNI joins the default certificate, which is ECDSA, and replaces it only
- * if it is ECDSA too. So ECDSA has to be the last choice. Node's cipher order already has it after RSA.
- */
-const signatureAlgorithms = [
-  ...['rsa_pss_rsae', 'rsa_pss_pss', 'rsa_pkcs1'].flatMap((scheme) => [256, 384, 512].map((bits) => `${scheme}_sha${bits}`)),
-  'ed25519',
-  'ed448',
-  'ecdsa_secp256r1_sha256',
-  'ecdsa_secp384r1_sha384',
-  'ecdsa_secp521r1_sha512',
-].join(':')
 
 export class HttpIngressServer implements IngressServer {
   readonly #router: Router
@@ -94,8 +82,7 @@ export class HttpIngressServer implements IngressServer {
       ...serverOptions,
       cert: this.#defaultKeyPair.certificate,
       key: this.#defaultKeyPair.key,
-      sigalgs: signatureAlgorithms,
-      honorCipherOrder: true,
+      ...sniPreferences('ec', DEFAULT_CIPHERS),
       SNICallback: (name, done) => done(null, this.#contextOf(this.#router.certificate(name.toLowerCase()) ?? this.#defaultKeyPair)),
     })
   }
