@@ -165,6 +165,9 @@ export function topology(settings: ClusterSettings, around: Surroundings): Super
   )
 }
 
+/** A replica loads all its data before it is ready, and would never start if a slow machine needed longer for a full store. */
+const replicaStartMs = 600_000
+
 /** The store's part of the tree, which can also stand alone. */
 export function storeTree(
   settings: ClusterSettings,
@@ -177,8 +180,8 @@ export function storeTree(
       replicas.map((name) => worker('store-proxy', name, around.externalEtcd)),
     )
   const peers = replicas.map((name, i) => ({ id: i + 1, name }))
-  const workers = peers.map(({ id, name }) =>
-    worker('store-replica', name, {
+  const workers = peers.map(({ id, name }) => ({
+    ...worker('store-replica', name, {
       id,
       peers,
       directory: `${around.directory}/${name}`,
@@ -187,7 +190,8 @@ export function storeTree(
       ...(around.etcd ? { etcd: etcdListener(settings, around.etcd, id) } : {}),
       ...around.store,
     }),
-  )
+    startMs: replicaStartMs,
+  }))
   return supervisor('store', workers)
 }
 

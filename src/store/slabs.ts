@@ -26,7 +26,8 @@ export class Slabs {
 
   /** Room for so many bytes, all zeros. */
   take(length: number): Uint8Array {
-    if (length >= ownBytesMin) return new Uint8Array(this.#map(length))
+    // Without an explicit length, V8 would look the buffer's up at every access, which makes a checksum twenty times as slow.
+    if (length >= ownBytesMin) return new Uint8Array(this.#map(length), 0, length)
     if (this.#used + length > this.#slab.length) this.#begin(length)
     const start = this.#used
     this.#used += length

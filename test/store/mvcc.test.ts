@@ -433,6 +433,12 @@ t.test('what is left after a compaction keeps little memory besides its own', as
   keyspace.check()
 })
 
+t.test('a large value does not track the length of its buffer, which would make every read of it slow', async (t) => {
+  const value = new Slabs().take(40_000)
+  value.buffer.resize(39_999)
+  t.equal(value.length, 0, 'a view of fixed length is now out of bounds')
+})
+
 t.test('what a compaction let go of is collected, though nobody asks for anything afterwards', async (t) => {
   const keyspace = new Keyspace()
   const slabs = new Slabs()
