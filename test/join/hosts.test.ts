@@ -149,13 +149,6 @@ await t.test("pods outlive the node's process, and return after a reboot", async
   t.equal(await eventually('a', clusterIP), 'b')
 })
 
-await t.test("leaving with an earlier node's data directory keeps the current node's network", async (t) => {
-  const current = '.local/share/troupe/node.two'
-  await two.ok(`mkdir old; cp ${current}/version old; sed 's/"two"/"old"/' ${current}/state.json >old/state.json`)
-  t.match(await two.troupe(['leave', '--data-dir', 'old']).exited, { code: 0, stderr: /Removed node "old"/ })
-  t.match(await two.ok('nft list tables; ls /etc/cni/net.d'), /troupe-services.*10-troupe.conflist/s)
-})
-
 await t.test('leave removes the node from its host', async (t) => {
   t.match(await two.troupe(['leave']).exited, { code: 5, stderr: /is using it/ })
   await two.troupe(['down', '--name', 'two']).exited
@@ -177,4 +170,41 @@ await t.test("with an external pod network, the node uses the host's CNI configu
   t.match(await ipOf('c'), '10.244.7.')
   t.equal(await eventually('c', (await client.get('service/c')).spec.clusterIP), 'c')
   for (const host of [one, two]) t.equal(await host.ok('ip route show proto 84'), '')
+})
+
+/** Stops the node "own". A running one would restore its rules, and so hide their removal. */
+async function stopOwn() {
+  t.match(await two.troupe(['down', '--name', 'own']).exited, { code: 0 })
+  await client.delete('node/own')
+}
+const networkOfTwo = () => two.ok('nft list tables; ip -brief address show lo')
+
+await t.test("leaving with an earlier node's data directory keeps the pods and network of a newer node of the same name", async (t) => {
+  await stopOwn()
+  await joinHost(two, [...args, '--node-name', 'own', '--data-dir', 'routed'])
+  await cluster.apply(webPod('d', 'own'))
+  const target = `${await ipOf('d')}:8080`
+  t.equal(await eventually('a', target), 'd')
+  await stopOwn()
+  const before = await networkOfTwo()
+  t.match(await two.troupe(['leave', '--node-name', 'own']).exited, { code: 0 })
+  t.equal(await networkOfTwo(), before)
+  t.equal(await two.ok(`timeout 20 busybox wget -qO- http://${target}`), 'd')
+  t.match(await two.ok('ip route show proto 84; ls /etc/cni/net.d'), new RegExp(`via ${one.address}.*10-troupe.conflist`, 's'))
+})
+
+await t.test("a node with an external pod network neither uses an earlier node's network nor loses its own to it", async (t) => {
+  const external = [...args, '--node-name', 'own', '--data-dir', 'external', '--pod-network', 'external']
+  await t.rejects(joinHost(two, external), /exited with 5:.*10-troupe.conflist belongs to another node/s)
+  await two.ok('mv /etc/cni/net.d/20-own.conflist /etc/cni/net.d/05-own.conflist')
+  await joinHost(two, external)
+  await until('its rules', async () => (await networkOfTwo()).includes('troupe-services'))
+  await stopOwn()
+  const before = await networkOfTwo()
+  t.match(await two.troupe(['leave', '--data-dir', 'routed']).exited, { code: 0 })
+  t.equal(await networkOfTwo(), before)
+  t.equal(await two.ok('ip route show proto 84; ls /etc/cni/net.d'), '05-own.conflist\n')
+  await two.ok('mv external moved')
+  t.match(await two.troupe(['leave', '--data-dir', 'moved']).exited, { code: 0 })
+  t.notMatch(await networkOfTwo(), /troupe|10\.244\./, 'a moved data directory still owns its network')
 })

@@ -1,7 +1,7 @@
 /** What a node needs from its host, and the changes that it makes there. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { writeWhole } from '../../cluster/drivers/data-dir.js'
@@ -9,9 +9,12 @@ import { findTool } from '../../kernel/drivers/host-tools.js'
 import { hostNamespace, ip, nft, runIn } from '../../node/network/drivers/commands.js'
 import { writeHostRoutes } from '../../node/network/drivers/host-routes.js'
 import { hostTableNames } from '../../node/network/node-tables.js'
-import type { NodeSettings, StoredNode } from './settings.js'
+import { unmountBelow } from '../../node/runtime/drivers/mount-points.js'
+import { defaultCniConfDir, type NodeSettings, type StoredNode } from './settings.js'
 
 const cniFile = '10-troupe.conflist'
+/** Names the last node that started on this host. Like that node's rules and running pods, it does not survive a reboot. */
+const ownerFile = '/run/troupe/node.json'
 const ipamDirIn = (dataDir: string): string => join(dataDir, 'cni')
 
 /** The address from which this host reaches a server. Connecting a UDP socket sends nothing. */
@@ -43,14 +46,26 @@ export async function checkCriHost({ options, hasProxy, cniConfDir }: NodeSettin
     await runIn(hostNamespace, ['nft', 'list', 'tables']).catch((error) => {
       throw unavailable(`nftables does not work on this host: ${messageOf(error)}`)
     })
-  if (!cniConfDir) return socket
+  const directory = cniConfDir ?? defaultCniConfDir
   // The runtime uses the first file by name.
-  const [first] = (await readdir(cniConfDir).catch(() => [])).filter((name) => /\.(conf|conflist|json)$/.test(name)).sort()
-  if (first && first < cniFile)
-    throw unavailable(`${join(cniConfDir, first)} configures another pod network. Remove it, or use --pod-network external.`)
-  if (await isOtherNodesNetwork(cniConfDir, dataDir))
-    throw unavailable(`${join(cniConfDir, cniFile)} belongs to another node on this host. Run "troupe leave" for it, or remove the file.`)
+  const [first] = (await readdir(directory).catch(() => [])).filter((name) => /\.(conf|conflist|json)$/.test(name)).sort()
+  if (cniConfDir && first && first < cniFile)
+    throw unavailable(`${join(directory, first)} configures another pod network. Remove it, or use --pod-network external.`)
+  if (first === cniFile && (await isOtherNodesNetwork(directory, dataDir)))
+    throw unavailable(`${join(directory, cniFile)} belongs to another node on this host. Run "troupe leave" for it, or remove the file.`)
   return socket
+}
+
+interface Owner {
+  readonly nodeName: string
+  readonly dataDir: string
+}
+
+/** The node that has taken this host over from the one in `dataDir`. A directory that is gone may have been moved to `dataDir`. */
+async function successorOf(dataDir: string): Promise<Owner | undefined> {
+  const owner: Owner | undefined = await readFile(ownerFile, 'utf8').then(JSON.parse, () => undefined)
+  const path = owner && (await realpath(owner.dataDir).catch(() => undefined))
+  return path && path !== (await realpath(dataDir)) ? owner : undefined
 }
 
 async function isOtherNodesNetwork(cniConfDir: string, dataDir: string): Promise<boolean> {
@@ -74,7 +89,13 @@ async function blockPodsUntilPolicies(podCidr: string): Promise<void> {
 }
 
 /** ptp instead of a bridge: all pod traffic is routed, so it passes nftables without the br_netfilter module. */
-export async function configureHost({ options, dnsIp }: StoredNode, dataDir: string, nodeIp: string, podCidr: string): Promise<void> {
+export async function configureHost(
+  { options, socket, dnsIp }: StoredNode,
+  dataDir: string,
+  nodeIp: string,
+  podCidr: string,
+): Promise<void> {
+  if (socket) await writeWhole(ownerFile, `${JSON.stringify({ nodeName: options.nodeName, dataDir })}\n`)
   if (dnsIp) await ip(hostNamespace, [`address replace ${dnsIp}/32 dev lo scope host`])
   if (!options.cniConfDir) return
   await blockPodsUntilPolicies(podCidr)
@@ -88,19 +109,28 @@ export async function configureHost({ options, dnsIp }: StoredNode, dataDir: str
   await writeWhole(join(options.cniConfDir, cniFile), `${JSON.stringify({ cniVersion: '0.4.0', name: 'troupe', plugins }, null, 2)}\n`)
 }
 
-/** Removes a cri node's pods, and undoes what configureHost() and the proxy did. Forwarding stays on, since others may need it. */
+/**
+ * Removes a cri node's pods, and undoes what configureHost() and the proxy did, except for what a newer node has taken over.
+ * Forwarding stays on, since others may need it.
+ */
 export async function resetHost({ options, socket, podSubnet, dnsIp }: StoredNode, dataDir: string): Promise<void> {
   if (!socket) return
-  const { resetCriNode } = await import('../../node/runtime/drivers/cri/reset.js')
-  await resetCriNode({ socket, node: options.nodeName ?? '', directory: join(dataDir, 'kubelet') })
-  if (options.cniConfDir && (await isOtherNodesNetwork(options.cniConfDir, dataDir))) return
+  const { nodeName = '', cniConfDir } = options
+  const directory = join(dataDir, 'kubelet')
+  const successor = await successorOf(dataDir)
+  // The runtime knows a node's pods only by the node's name.
+  if (successor?.nodeName === nodeName) await unmountBelow(directory)
+  else await (await import('../../node/runtime/drivers/cri/reset.js')).resetCriNode({ socket, node: nodeName, directory })
+  if (cniConfDir && podSubnet && !(await isOtherNodesNetwork(cniConfDir, dataDir))) {
+    await writeHostRoutes(podSubnet, [])
+    await rm(join(cniConfDir, cniFile), { force: true })
+  }
+  if (successor) return
   if (dnsIp) await ip(hostNamespace, [`address flush dev lo to ${dnsIp}/32`])
   if (findTool('nft'))
     await nft(
       hostNamespace,
       Object.values(hostTableNames).map((name) => `add table ip ${name}\ndelete table ip ${name}`),
     )
-  if (!options.cniConfDir || !podSubnet) return
-  await writeHostRoutes(podSubnet, [])
-  await rm(join(options.cniConfDir, cniFile), { force: true })
+  await rm(ownerFile, { force: true })
 }

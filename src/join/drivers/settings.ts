@@ -32,6 +32,7 @@ export interface NodeSettings {
 
 const invalid = (option: string, message: string) => new CodedError('InvalidOption', `${option} ${message}`, { details: { option } })
 
+export const defaultCniConfDir = '/etc/cni/net.d'
 export const defaultNodeName = (): string => hostname().toLowerCase()
 
 function serverUrl(text: string): string | undefined {
@@ -92,7 +93,7 @@ export function resolveSettings(given: JoinOptions, stored?: NodeOptions): NodeS
   const merged: NodeOptions = { ...stored, ...Object.fromEntries(changes) }
   const { server = [], nodeName = defaultNodeName(), runtime = 'cri', podNetwork = 'routes' } = merged
   const isCri = runtime === 'cri'
-  const cniConfDir = isCri && podNetwork === 'routes' ? resolve(merged.cniConfDir ?? '/etc/cni/net.d') : undefined
+  const cniConfDir = isCri && podNetwork === 'routes' ? resolve(merged.cniConfDir ?? defaultCniConfDir) : undefined
   const options: NodeOptions = { ...merged, nodeName, runtime, ...(isCri && { podNetwork }), ...(cniConfDir && { cniConfDir }) }
   checkJoinOptions(options)
   for (const option of ['nodeName', 'runtime', 'podNetwork', 'cniConfDir'] as const)
