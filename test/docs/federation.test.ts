@@ -8,7 +8,11 @@ t.setTimeout(240_000)
 t.test('the federation guide', { skip: noKubectl() }, async (t) => {
   const { sh, js, block } = docExamples(t, 'docs/guides/federation.md')
   try {
-    t.match((await sh(block('Start a hub and two members', 'sh'))).stdout, /west +true +v1\.36/)
+    const { stdout } = await sh(block('Start a hub and two members', 'sh'))
+    t.match(stdout, /west +true +v1\.36/)
+    const [hubBanner] = stdout.split('east.conf')
+    t.match(hubBanner, /troupe federation join .* --name hub\n.*"troupe down --name hub"\.$/ms)
+    t.notMatch(hubBanner, /Runtime|create deployment/, 'a hub runs no pods')
     t.match((await sh(block('Propagate a Deployment', 'sh'))).stdout, /web-deployment +True +True.*web +2\/2 .*nginx:1\.28/s)
     t.match((await sh('troupe federation members --name east', 2)).stderr, /not a federation hub/)
     t.match((await sh('troupe federation unjoin north --kubeconfig hub.conf', 4)).stderr, /the members are: east, west/)

@@ -218,19 +218,33 @@ async function foreground(options: UpOptions): Promise<number> {
   return code
 }
 
-function announce(registration: Registration, { json = false }: UpOptions): void {
-  print(registration, json, ({ server, kubeconfig, name, runtime }) =>
+/** The first commands for a cluster that starts without nodes. */
+function setUpCommands({ federation, advertiseAddress, file, runtime }: UpOptions, nameFlag: string): string[] | undefined {
+  if (federation ?? file?.federation) return [`troupe federation join MEMBER --cluster-kubeconfig FILE${nameFlag}`, 'kubectl get clusters']
+  if (runtime === 'cri' || runtime === 'sim' || !(advertiseAddress ?? file?.advertiseAddress)) return undefined
+  return [`troupe token create --print-join-command${nameFlag}   # run the printed line on each worker`, 'kubectl get nodes']
+}
+
+function announce(registration: Registration, options: UpOptions): void {
+  const { server, kubeconfig, name, runtime } = registration
+  const nameFlag = name === 'troupe' ? '' : ` --name ${name}`
+  const setUp = setUpCommands(options, nameFlag)
+  const commands = setUp ?? [
+    'kubectl get nodes',
+    "kubectl create deployment web --image=busybox -- sh -c 'while true; do echo hello; sleep 1; done'",
+  ]
+  const stop = `"troupe down${nameFlag}"${options.detach ? '' : ' or Ctrl-C'}`
+  print(registration, options.json ?? false, () =>
     [
       `API server   ${server}`,
       `Kubeconfig   ${kubeconfig}`,
-      ...(runtime ? runtimeBanner(runtime) : []),
+      ...(runtime && !setUp ? runtimeBanner(runtime) : []),
       '',
       'Use it from another shell:',
       `  export KUBECONFIG=${kubeconfig}`,
-      '  kubectl get nodes',
-      "  kubectl create deployment web --image=busybox -- sh -c 'while true; do echo hello; sleep 1; done'",
+      ...commands.map((command) => `  ${command}`),
       '',
-      `See its actors with "troupe ps${name === 'troupe' ? '' : ` --name ${name}`}", kill one with "troupe kill ACTOR", stop it with "troupe down" or Ctrl-C.`,
+      `See its actors with "troupe ps${nameFlag}", kill one with "troupe kill ACTOR${nameFlag}", stop it with ${stop}.`,
     ].join('\n'),
   )
 }
