@@ -55,7 +55,7 @@ export function readRemote(file: string, text: string, readFile: (path: string) 
   if (!/^https?:\/\//.test(url)) place.field('clusters').field('server').fail(`"${url}" is not a URL`)
   const pem = (of: Fields, name: string): string | undefined => {
     const data = of[`${name}-data`]
-    if (typeof data === 'string' && data !== '') return atob(data)
+    if (typeof data === 'string' && data !== '') return decodeBase64(data, place.field(`${name}-data`))
     const path = of[name]
     return typeof path === 'string' && path !== '' ? readFile(path) : undefined
   }
@@ -74,9 +74,18 @@ export function readRemote(file: string, text: string, readFile: (path: string) 
   }
 }
 
+function decodeBase64(text: string, place: Place): string {
+  try {
+    return atob(text)
+  } catch {
+    return place.fail('must be base64')
+  }
+}
+
 function named(config: Fields, list: string, of: string, name: unknown, place: Place): Fields {
   const at = place.field(list)
   const found = asList(config[list], at).find((one, i) => asFields(one, at.item(i)).name === name) as Fields | undefined
+  if (!found && !name) return (of === 'context' ? place.field('current-context') : place.field('contexts').field(of)).fail('is not set')
   if (!found) return at.fail(`no entry is named ${JSON.stringify(name)}`)
   return asFields(found[of], at.field(of))
 }
