@@ -9,7 +9,7 @@ import type { Informer } from '../client/informer.js'
 import { type ApiObject, keyOf, type ResourceType, splitKey } from '../client/resources.js'
 import { formatTime } from '../client/time.js'
 import { type ControllerKit, enqueueSelf, type Settled } from '../controllers/framework/controller.js'
-import { aggregateStatus, groupKindOf, isReservedNamespace, replicasOf } from './interpreter.js'
+import { aggregateStatus, groupKindOf, isExpiringJob, isReservedNamespace, replicasOf } from './interpreter.js'
 import { executionSpaceOf, memberOf, policyAnnotation, workFinalizer } from './names.js'
 import { ignoreNotFound, isReady, onAnyChange, writeStatus } from './objects.js'
 import { render } from './overrides.js'
@@ -51,6 +51,8 @@ const outcomes = {
   NoClusterFit: 'No ready member matches the placement. The members keep what they have.',
   Unschedulable: 'Only Deployments, StatefulSets and ReplicaSets can be divided. Use replicaSchedulingType: Duplicated.',
 }
+
+const jobExpiryWarning = 'ttlSecondsAfterFinished has no effect on a propagated Job. Delete the Job on the hub when it has finished.'
 
 export class BindingController {
   readonly #kit: ControllerKit
@@ -128,6 +130,7 @@ export class BindingController {
   async #propagate(subject: Selected, before: ResourceBinding | undefined): Promise<Settled | undefined> {
     const { template, policy } = subject
     const { placement = {} } = policy.spec
+    if (!before && isExpiringJob(template)) this.#kit.events.event(template, 'Warning', 'FieldNotPropagated', jobExpiryWarning)
     const ready = this.#clusters.cache.list().filter((cluster) => isReady(cluster) && !cluster.metadata.deletionTimestamp)
     const replicas = replicasOf(template)
     const next = { replicas, clusters: assign(ready, placement, replicas) }

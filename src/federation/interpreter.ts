@@ -43,6 +43,10 @@ export function isLocal(object: Manifest & { type?: unknown }): boolean {
   return id === '/ConfigMap/kube-root-ca.crt' || id === '/ServiceAccount/default' || object.type === 'kubernetes.io/service-account-token'
 }
 
+/** A member would delete such a Job when it has finished, and the hub would then create and run it again. */
+export const isExpiringJob = (object: Manifest): boolean =>
+  groupKindOf(object) === 'batch/Job' && object.spec?.['ttlSecondsAfterFinished'] !== undefined
+
 /** A copy without the fields that only make sense on the hub. */
 export function portableCopy(template: Manifest): Manifest {
   const { status: _, metadata, ...rest } = structuredClone(template)
@@ -54,6 +58,7 @@ export function portableCopy(template: Manifest): Manifest {
     delete spec['clusterIP']
     delete spec['clusterIPs']
   }
+  if (isExpiringJob(template)) delete spec['ttlSecondsAfterFinished']
   if (groupKindOf(template) === 'batch/Job' && !spec['manualSelector']) {
     delete spec['selector']
     for (const one of [labels, (spec as Partial<JobSpec>).template?.metadata?.labels ?? {}])

@@ -37,6 +37,8 @@ await t.test('joining', async (t) => {
     ['X', c.kubeconfig, 'InvalidOption', /lower-case/],
     ['x', a.kubeconfig.replace(a.server, c.server), 'MemberUnreachable', /certificate/],
     ['x', c.kubeconfig.replace('"client-key-data"', '"exec"'), 'FileUnusable', /"exec" is not supported/],
+    ['x', c.kubeconfig.replace(/("client-key-data": *")/, '$1!'), 'FileUnusable', /client-key-data: must be base64/],
+    ['x', c.kubeconfig.replace('"current-context"', '"other"'), 'FileUnusable', /current-context: is not set/],
   ])
     await t.rejects(federation.join(name, { kubeconfig }), { code, message })
   await federation.join('c', { kubeconfig: c.kubeconfigPath })
@@ -121,6 +123,16 @@ await t.test("a member's own object is changed only with Overwrite", async (t) =
   await a.waitFor('configmap/taken', ({ data }) => data.from === 'hub')
   await hub.delete(template)
   await a.waitFor('configmap/taken', ({ metadata }) => !metadata.labels?.['karmada.io/managed'])
+})
+
+await t.test('a member cannot expire a finished Job, which the hub would run again', async (t) => {
+  const template = { spec: { ...web.spec.template.spec, restartPolicy: 'Never' } }
+  const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'once' }, spec: { ttlSecondsAfterFinished: 0, template } }
+  await hub.apply([job, propagate('once', [job])])
+  t.equal((await exists(a, 'job/once')).spec.ttlSecondsAfterFinished, undefined)
+  const warning = async () => (await hub.client.list('events')).find(({ reason }) => reason === 'FieldNotPropagated')
+  t.match(await until('a warning', warning), { involvedObject: { name: 'once' }, message: /ttlSecondsAfterFinished/ })
+  await hub.delete(job)
 })
 
 await t.test('a custom resource waits for its definition, and survives the removal of a version', async (t) => {
