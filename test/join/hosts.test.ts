@@ -149,10 +149,11 @@ await t.test("pods outlive the node's process, and return after a reboot", async
   t.equal(await eventually('a', clusterIP), 'b')
 })
 
-await t.test('leave removes the node from its host', async (t) => {
+await t.test('leave removes the node from its host, also through a symbolic link', async (t) => {
   t.match(await two.troupe(['leave']).exited, { code: 5, stderr: /is using it/ })
   await two.troupe(['down', '--name', 'two']).exited
-  t.match(await two.troupe(['leave']).exited, { code: 0 })
+  await two.ok('ln -s .local/share/troupe/node.two link')
+  t.match(await two.troupe(['leave', '--data-dir', 'link']).exited, { code: 0 })
   t.notMatch(await two.ok('nft list tables; ip route; ip address; ls /etc/cni/net.d'), /troupe|10\.244\./)
   t.equal(await containerd.ctr(['containers', 'list', '-q']), '')
   t.notOk(existsSync(`${two.dir}/.local/share/troupe/node.two`))

@@ -1,8 +1,9 @@
 /** What a node needs from its host, and the changes that it makes there. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { writeWhole } from '../../cluster/drivers/data-dir.js'
 import { findTool } from '../../kernel/drivers/host-tools.js'
@@ -51,8 +52,12 @@ export async function checkCriHost({ options, hasProxy, cniConfDir }: NodeSettin
   const [first] = (await readdir(directory).catch(() => [])).filter((name) => /\.(conf|conflist|json)$/.test(name)).sort()
   if (cniConfDir && first && first < cniFile)
     throw unavailable(`${join(directory, first)} configures another pod network. Remove it, or use --pod-network external.`)
-  if (first === cniFile && (await isOtherNodesNetwork(directory, dataDir)))
-    throw unavailable(`${join(directory, cniFile)} belongs to another node on this host. Run "troupe leave" for it, or remove the file.`)
+  const owner = first === cniFile ? await cniOwner(directory) : undefined
+  // Even if its directory is gone, that node's pods may still run.
+  if (owner && (!existsSync(owner) || (await isOtherDirectory(owner, dataDir))))
+    throw unavailable(
+      `${join(directory, cniFile)} belongs to another node on this host. Run "troupe leave --data-dir ${owner}", or remove the file.`,
+    )
   return socket
 }
 
@@ -61,16 +66,23 @@ interface Owner {
   readonly dataDir: string
 }
 
-/** The node that has taken this host over from the one in `dataDir`. A directory that is gone may have been moved to `dataDir`. */
-async function successorOf(dataDir: string): Promise<Owner | undefined> {
-  const owner: Owner | undefined = await readFile(ownerFile, 'utf8').then(JSON.parse, () => undefined)
-  const path = owner && (await realpath(owner.dataDir).catch(() => undefined))
-  return path && path !== (await realpath(dataDir)) ? owner : undefined
+/** Whether `recorded` is the data directory of another node. One that is gone may have been moved to `dataDir`. */
+async function isOtherDirectory(recorded: string, dataDir: string): Promise<boolean> {
+  const path = await realpath(recorded).catch(() => undefined)
+  return path !== undefined && path !== (await realpath(dataDir))
 }
 
-async function isOtherNodesNetwork(cniConfDir: string, dataDir: string): Promise<boolean> {
-  const config = await readFile(join(cniConfDir, cniFile), 'utf8').catch(() => undefined)
-  return config !== undefined && !config.includes(JSON.stringify(ipamDirIn(dataDir)))
+/** The node that has taken this host over from the one in `dataDir`. */
+async function successorOf(dataDir: string): Promise<Owner | undefined> {
+  const owner: Owner | undefined = await readFile(ownerFile, 'utf8').then(JSON.parse, () => undefined)
+  return owner && (await isOtherDirectory(owner.dataDir, dataDir)) ? owner : undefined
+}
+
+/** The data directory of the node that wrote Troupe's CNI file. */
+async function cniOwner(cniConfDir: string): Promise<string | undefined> {
+  const config = await readFile(join(cniConfDir, cniFile), 'utf8').catch(() => '')
+  const quoted = /"dataDir":\s*("(?:[^"\\]|\\.)*")/.exec(config)?.[1]
+  return quoted && dirname(JSON.parse(quoted))
 }
 
 async function mtuOf(address: string): Promise<number> {
@@ -121,7 +133,7 @@ export async function resetHost({ options, socket, podSubnet, dnsIp }: StoredNod
   // The runtime knows a node's pods only by the node's name.
   if (successor?.nodeName === nodeName) await unmountBelow(directory)
   else await (await import('../../node/runtime/drivers/cri/reset.js')).resetCriNode({ socket, node: nodeName, directory })
-  if (cniConfDir && podSubnet && !(await isOtherNodesNetwork(cniConfDir, dataDir))) {
+  if (cniConfDir && podSubnet && !(await isOtherDirectory((await cniOwner(cniConfDir)) ?? dataDir, dataDir))) {
     await writeHostRoutes(podSubnet, [])
     await rm(join(cniConfDir, cniFile), { force: true })
   }

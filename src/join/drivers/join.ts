@@ -1,5 +1,6 @@
 /** `troupe/join`: runs one node of a cluster in this process. See docs/guides/join.md. */
 import { existsSync } from 'node:fs'
+import { realpath, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -71,7 +72,9 @@ export async function leaveCluster({ dataDir: path }: { readonly dataDir: string
     const stored = await readStoredNode(dataDir)
     if (!stored?.options.nodeName) throw noNode
     await resetHost(stored, dataDir.path)
-    await removeTree(dataDir.path)
+    // Removing only a symbolic link would leave the node's keys behind.
+    await removeTree(await realpath(dataDir.path))
+    await rm(dataDir.path, { force: true })
     return stored.options.nodeName
   } finally {
     await dataDir.release()
