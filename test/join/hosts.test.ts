@@ -28,6 +28,24 @@ const eventually = (pod, target) => until(`${pod} reaches ${target}`, async () =
 const ipOf = async (pod) => (await cluster.waitFor(`pod/${pod}`, 'Ready', { timeoutMs: 90_000 })).status.podIP
 let worker: Awaited<ReturnType<typeof joinHost>>
 
+/** From the output of `ss -Hlntu`. */
+function beyondLoopback(sockets: string): string[] {
+  const addresses = sockets
+    .trim()
+    .split('\n')
+    .map((line) => line.split(/\s+/)[4])
+  return [...new Set(addresses.filter((address) => !address.startsWith('127.')))].sort()
+}
+
+await t.test('a cluster listens beyond loopback only when asked', async (t) => {
+  const sockets = async (...flags) =>
+    (await one.troupe(['up', '--addons', 'all', '--port', '6443', ...flags, '--', 'ss', '-Hlntu']).exited).stdout
+  const byDefault = await sockets('--etcd-port', '0')
+  t.match(byDefault, '127.0.0.1:6443')
+  t.same(beyondLoopback(byDefault), [])
+  t.same(beyondLoopback(await sockets('--advertise-address', one.address)), [`${one.address}:6443`])
+})
+
 await t.test("another network's CNI configuration stops a join before it changes anything", async (t) => {
   await one.ok('mkdir other; echo {} >other/05-other.conflist')
   t.match(await one.troupe(['join', ...args, '--cni-conf-dir', 'other']).exited, {
@@ -90,11 +108,7 @@ await t.test("traffic that leaves the cluster has the node's address", async (t)
 })
 
 await t.test('a worker listens on no wildcard address', async (t) => {
-  const addresses = (await one.ok('ss -Hlntu'))
-    .trim()
-    .split('\n')
-    .map((line) => line.split(/\s+/)[4])
-  t.same([...new Set(addresses.filter((address) => !address.startsWith('127.')))].sort(), ['10.244.0.10:10053', `${one.address}:10250`])
+  t.same(beyondLoopback(await one.ok('ss -Hlntu')), ['10.244.0.10:10053', `${one.address}:10250`])
 })
 
 await t.test('NetworkPolicy applies across hosts, and from the first packet of a new pod', async (t) => {
