@@ -10,7 +10,6 @@ import { findTool } from '../../kernel/drivers/host-tools.js'
 import { hostNamespace, ip, nft, runIn } from '../../node/network/drivers/commands.js'
 import { writeHostRoutes } from '../../node/network/drivers/host-routes.js'
 import { hostTableNames } from '../../node/network/node-tables.js'
-import { unmountBelow } from '../../node/runtime/drivers/mount-points.js'
 import { defaultCniConfDir, type NodeSettings, type StoredNode } from './settings.js'
 
 const cniFile = '10-troupe.conflist'
@@ -128,11 +127,10 @@ export async function configureHost(
 export async function resetHost({ options, socket, podSubnet, dnsIp }: StoredNode, dataDir: string): Promise<void> {
   if (!socket) return
   const { nodeName = '', cniConfDir } = options
-  const directory = join(dataDir, 'kubelet')
   const successor = await successorOf(dataDir)
+  const { resetCriNode } = await import('../../node/runtime/drivers/cri/reset.js')
   // The runtime knows a node's pods only by the node's name.
-  if (successor?.nodeName === nodeName) await unmountBelow(directory)
-  else await (await import('../../node/runtime/drivers/cri/reset.js')).resetCriNode({ socket, node: nodeName, directory })
+  await resetCriNode({ socket, node: nodeName, directory: join(dataDir, 'kubelet') }, { keepPods: successor?.nodeName === nodeName })
   if (cniConfDir && podSubnet && !(await isOtherDirectory((await cniOwner(cniConfDir)) ?? dataDir, dataDir))) {
     await writeHostRoutes(podSubnet, [])
     await rm(join(cniConfDir, cniFile), { force: true })
