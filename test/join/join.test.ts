@@ -179,6 +179,21 @@ await t.test('a reset keeps joined nodes and their permissions, and brings back 
     t.equal((await asNode.request('GET', path)).status, 200, path)
 })
 
+await t.test("a running node neither re-creates its deleted Node nor takes over its successor's", async (t) => {
+  const options = { ...good, token: (await tokens.create()).token, nodeName: 'reused' }
+  const old = await joinCluster(options)
+  t.teardown(old.stop)
+  const reported = async () => (await old.actors()).flatMap(({ problems = [] }) => problems).join()
+  const problem = (pattern) => until(String(pattern), async () => pattern.test(await reported()), 40_000)
+  await client.delete('node/reused')
+  await problem(/was deleted/)
+  t.notOk((await nodeNames()).includes('reused'))
+  await (await joinCluster(options)).stop()
+  const { labels } = (await client.get('node/reused')).metadata
+  await problem(/belongs to another host/)
+  t.same((await client.get('node/reused')).metadata.labels, labels)
+})
+
 await t.test('a node restarts from its data directory, and waits for its control plane', async (t) => {
   const { dataDir } = first
   const { uid } = (await client.get('node/first')).metadata

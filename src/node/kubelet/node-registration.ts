@@ -3,12 +3,13 @@
  * minutes (pkg/kubelet/kubelet_node_status.go, component-helpers lease controller).
  */
 
+import { joinedLabel } from '../../api/meta/joined-nodes.js'
 import { formatMicroTime } from '../../api/meta/time.js'
 import type { Lease } from '../../api/types/coordination-v1.js'
 import type { Node, NodeStatus } from '../../api/types/core-v1.js'
 import type { CSINode } from '../../api/types/storage-v1.js'
 import { sleep } from '../../base/clock.js'
-import { messageOf } from '../../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import type { Client } from '../../client/client.js'
 import type { EventRecorder } from '../../client/events.js'
 import { csiNodes, leases, nodes } from '../../client/resources.js'
@@ -57,6 +58,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
   let resolve = () => {}
   const registered = new Promise<void>((done) => (resolve = done))
   let info: RuntimeInfo | undefined
+  let isLost = false
   const nap = (ms: number) => sleep(context.clock, ms, wake.signal).catch(() => {})
   context.signal.addEventListener('abort', () => wake.abort(), { once: true })
 
@@ -70,6 +72,8 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         // A runtime that is down leaves the node's capacity as it was.
         info = seen.info ?? info
         node = await ensureNode(parts, info)
+        if (isLost) context.problem?.('node', undefined)
+        isLost = false
         const before = node.status
         const wanted = nodeStatus(config, info, nodeIp, before, context.clock.now(), { problem, images, pressure: parts.pressure() })
         wanted.volumesInUse = parts.volumesInUse(before?.volumesInUse)
@@ -87,8 +91,12 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
         await nap(statusMs)
       } catch (error) {
         if (context.signal.aborted) return
-        context.log.debug('node status not posted', { error: messageOf(error) })
-        await nap(500)
+        if (codeOf(error) === 'NodeLost') {
+          if (!isLost) context.log.warn(messageOf(error))
+          context.problem?.('node', messageOf(error))
+          isLost = true
+        } else context.log.debug('node status not posted', { error: messageOf(error) })
+        await nap(isLost ? statusMs : 500)
       }
     }
   })
@@ -96,7 +104,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
     registered.then(() =>
       renewLease(
         parts,
-        () => node.metadata.uid ?? '',
+        () => (isLost ? undefined : (node.metadata.uid ?? '')),
         () => wake.abort(),
       ),
     ),
@@ -135,11 +143,14 @@ function recordTransitions({ recorder, config }: RegistrationParts, before: Node
 /** The node as it is in the API, made or brought up to date if need be. */
 async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: RuntimeInfo | undefined): Promise<Node> {
   const wanted = newNode(config, info, nodeIp)
+  // A joined node gets its name and pod range when it starts. Once its Node is deleted, another host may be given either.
+  const joinId = config.labels?.[joinedLabel]
   let found: Node
   try {
     found = await client.get(nodes, config.node)
   } catch (error) {
     if (!isNotFound(error)) throw error
+    if (joinId) throw new CodedError('NodeLost', `The Node "${config.node}" was deleted. Restart "troupe join" to register it again.`)
     try {
       return await client.create(nodes, wanted)
     } catch (failure) {
@@ -147,6 +158,8 @@ async function ensureNode({ client, config, nodeIp }: RegistrationParts, info: R
       found = await client.get(nodes, config.node)
     }
   }
+  if (joinId && (found.metadata.labels?.[joinedLabel] ?? joinId) !== joinId)
+    throw new CodedError('NodeLost', `The Node "${config.node}" now belongs to another host. Stop this node and run "troupe leave".`)
   const missing = (kind: 'labels' | 'annotations', of: Readonly<Record<string, string>>) =>
     Object.entries(of).filter(([key, value]) => found.metadata[kind]?.[key] !== value)
   const labels = missing('labels', wanted.metadata.labels ?? {})
@@ -174,14 +187,15 @@ async function ensureCsiNode({ client, config }: RegistrationParts, node: Node):
 }
 
 /** Calls `resumed` after a gap long enough for the node to have been marked unreachable, such as a partition or a laptop's sleep. */
-async function renewLease(parts: RegistrationParts, nodeUid: () => string, resumed: () => void): Promise<void> {
+async function renewLease(parts: RegistrationParts, nodeUid: () => string | undefined, resumed: () => void): Promise<void> {
   const { clock, signal } = parts.context
   let lease: Lease | undefined
   let renewedAt = clock.now()
   while (!signal.aborted) {
     let pauseMs = renewMs
     try {
-      lease = await writeLease(parts, lease, nodeUid())
+      const uid = nodeUid()
+      lease = uid === undefined ? undefined : await writeLease(parts, lease, uid)
       if (clock.now() - renewedAt > 2 * renewMs) resumed()
       renewedAt = clock.now()
     } catch (error) {
