@@ -149,6 +149,8 @@ t.test('a command on a fresh cluster', { skip: noKubectl() }, async (t) => {
   t.equal(node, 'node/node-1')
   t.match(kubeconfig, /kubeconfig$/)
   t.notOk(existsSync(kubeconfig), 'and nothing of it is left')
+  const unused = await command('up', '--nodes', '0', '--runtime', 'sim', '--data-dir', '/no/such/directory', '-d', '--json', '--', 'true')
+  t.match(unused, { code: 0, stderr: /temporary cluster.*no effect: --data-dir, --detach, --json/ })
   const killed = await command('up', '--nodes', '0', '--runtime', 'sim', '--', 'sh', '-c', 'kill -KILL $$')
   t.equal(killed.code, 128 + 9, 'a signal is told as a shell tells it')
   const missing = await command('up', '--nodes', '0', '--runtime', 'sim', '--', '/no/such/program')

@@ -288,6 +288,11 @@ async function detach(options: UpOptions): Promise<number> {
 
 /** A fresh ephemeral cluster for the life of one command, which finds it through KUBECONFIG and TROUPE_CLUSTER. */
 async function runCommand(options: UpOptions, [program = '', ...args]: readonly string[]): Promise<number> {
+  const given = { '--data-dir': options.dataDir, '--detach': options.detach, '--json': options.json }
+  const unused = Object.entries(given).flatMap(([flag, value]) => (value ? [flag] : []))
+  // Not an error, because a released version accepted them.
+  if (unused.length > 0)
+    process.stderr.write(`Warning: a command runs on a temporary cluster, so these have no effect: ${unused.join(', ')}\n`)
   const { cluster, stopped } = await start({ ...options, quiet: options.quiet ?? !process.stderr.isTTY }, true)
   if (cluster.runtime.skipped && !options.quiet) process.stderr.write(`${runtimeBanner(cluster.runtime).join('\n')}\n`)
   // Unique, so that several can run at once, also beside a cluster of the same name.
