@@ -176,7 +176,7 @@ function resourceSettings(
       ...(config.nameServer ? dnsPolicy() : []),
       ...(config.podNetwork && 'socket' in config.podNetwork ? podNetworkPolicy() : []),
       ...flowControlObjects,
-      ...(config.providesVolumes ? [defaultStorageClass] : []),
+      ...(config.providesVolumes ? [defaultStorageClass(config.nodeLocalVolumes ?? false)] : []),
     ],
     ...(mutants ? { mutants } : {}),
   }

@@ -29,6 +29,8 @@ export interface ApiServerConfig extends ApiServerSettings {
   readonly nameServer?: { readonly ip: string; readonly port: number }
   /** Whether the cluster makes volumes for claims: then it has a StorageClass for them. Default false. */
   readonly providesVolumes?: boolean
+  /** Whether nodes can be on different machines, so that such a volume belongs to one node. Default false. */
+  readonly nodeLocalVolumes?: boolean
   readonly addonApis?: readonly AddonApi[]
   /** Bugs to have on purpose (mutants.ts), for tests and simulations. Default none. */
   readonly mutants?: readonly ApiServerMutant[]

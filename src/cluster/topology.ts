@@ -234,7 +234,7 @@ function controlPlane(settings: ClusterSettings, around: Surroundings): ChildSpe
     ...withActivator(
       controllers.map((name) => {
         const workers = components?.workers[name]
-        const own = { ...toldToOne(name, { ...around, directory }, components?.signing), ...(workers === undefined ? {} : { workers }) }
+        const own = { ...toldToOne(name, { ...around, directory }, settings), ...(workers === undefined ? {} : { workers }) }
         return worker('controller', name, { controller: name, ...shared, ...own, ...(name === 'node-ipam-controller' ? { nodeIpam } : {}) })
       }),
       apisOn,
@@ -249,13 +249,10 @@ const domainOf = (components: ClusterSettings['components']): string => componen
 const provisioner = 'persistentvolume-binder-controller'
 
 /** What one controller must know and nobody else: a CA's key, above all. */
-function toldToOne(
-  name: string,
-  { pki, directory }: Surroundings,
-  { all, ...signing }: NonNullable<ClusterSettings['components']>['signing'] & object = {},
-): Readonly<Record<string, unknown>> {
-  if (name === provisioner) return { volumeDirectory: `${directory}/volumes` }
+function toldToOne(name: string, { pki, directory }: Surroundings, settings: ClusterSettings): Readonly<Record<string, unknown>> {
+  if (name === provisioner) return { volumeDirectory: `${directory}/volumes`, nodeLocalVolumes: Boolean(settings.advertiseAddress) }
   if (name !== 'certificatesigningrequest-signing-controller') return {}
+  const { all, ...signing } = settings.components?.signing ?? {}
   const pair = all ?? (pki.caKey ? { certificate: pki.caCertificate, key: pki.caKey } : undefined)
   return pair || signing.bySigner ? { signing: { ...pair, ...signing } } : {}
 }
@@ -285,6 +282,7 @@ function apiServerConfig(settings: ClusterSettings, around: Surroundings, replic
     serviceAccountKey: pki.serviceAccountKey,
     ...(around.kubeletPki ? { kubeletPki: around.kubeletPki } : {}),
     providesVolumes: !settings.components?.controllersOff.includes(provisioner),
+    nodeLocalVolumes: Boolean(settings.advertiseAddress),
     ...(frontProxy ? { proxyClient: { ca: frontProxy.caCertificate, certificate: frontProxy.certificate, key: frontProxy.key } } : {}),
     ...(nameServer ? { nameServer: { ip: nameServer.ip, port: nameServer.port } } : {}),
     ...apiServerNetwork(settings, around),

@@ -100,6 +100,34 @@ await t.test('the add-ons work with joined nodes', async (t) => {
   t.equal(await (await fetch(`http://${ip}:${ports[0].port}`)).text(), 'b')
 })
 
+await t.test('a pod returns to the node that has its volume of the default StorageClass', async (t) => {
+  const claim = (name, storageClassName) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name },
+    spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
+  })
+  const run = async (name, affinity) => {
+    const pod = webPod(name)
+    pod.spec.containers[0].volumeMounts = [{ name: 'data', mountPath: '/data' }]
+    Object.assign(pod.spec, { affinity, volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] })
+    await cluster.apply(pod)
+    return (await cluster.waitFor(`pod/${name}`, 'Ready', { timeoutMs: 90_000 })).spec.nodeName
+  }
+  await cluster.apply(claim('data'))
+  const node = await run('writer')
+  await sh('writer', 'printf kept >/data/file')
+  const preference = { matchFields: [{ key: 'metadata.name', operator: 'NotIn', values: [node] }] }
+  t.equal(await run('reader', { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } }), node)
+  t.equal(await sh('reader', 'cat /data/file'), 'kept')
+  for (const name of ['writer', 'reader']) await client.delete(`pod/${name}`)
+
+  const immediate = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', provisioner: 'kubernetes.io/host-path' }
+  await cluster.apply([{ ...immediate, metadata: { name: 'immediate' } }, claim('early', 'immediate')])
+  const failures = () => client.list('events', { fieldSelector: 'reason=ProvisioningFailed,involvedObject.name=early' })
+  await until('the refusal', async () => (await failures()).some(({ message }) => message.includes('WaitForFirstConsumer')))
+})
+
 await t.test("traffic that leaves the cluster has the node's address", async (t) => {
   const outside = createServer(({ socket }, response) => response.end(socket.remoteAddress)).listen(8000, bridgeAddress)
   t.teardown(() => outside.close())

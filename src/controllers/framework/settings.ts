@@ -27,6 +27,8 @@ export interface ControllerSettings {
   readonly legacyTokenUnusedMs?: number
   /** Where volumes that are made for claims have their directories; absent: none are made. */
   readonly volumeDirectory?: string
+  /** Whether nodes can be on different machines, so that such a volume belongs to one node. */
+  readonly nodeLocalVolumes?: boolean
   /** --disable-force-detach-on-timeout */
   readonly disableForceDetach?: boolean
   /** Pods that ended and may stay (--terminated-pod-gc-threshold); 0 or less: all of them. */

@@ -2,9 +2,9 @@
  * Volumes made for claims. The cluster makes directories of its machine, as kube-controller-manager does with
  * --enable-hostpath-provisioner; for every other provisioner the claim is marked, and somebody else is waited for.
  */
-import type { PersistentVolume, PersistentVolumeClaim } from '../../api/types/core-v1.js'
+import type { PersistentVolume, PersistentVolumeClaim, VolumeNodeAffinity } from '../../api/types/core-v1.js'
 import type { StorageClass } from '../../api/types/storage-v1.js'
-import { boundByControllerAnnotation, classOfClaim } from '../../api/volumes/matching.js'
+import { boundByControllerAnnotation, classOfClaim, selectedNodeAnnotation } from '../../api/volumes/matching.js'
 import { persistentVolumeClaims, persistentVolumes } from '../../client/resources.js'
 import { isAlreadyExists } from '../../client/status-error.js'
 import type { Binder } from './binding.js'
@@ -20,7 +20,7 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
   const fail = (message: string) => kit.events.event(claim, 'Warning', 'ProvisioningFailed', message)
   if (!storageClass) return fail(`storageclass.storage.k8s.io "${classOfClaim(claim)}" not found`)
   const { provisioner } = storageClass
-  const { volumeDirectory } = kit.settings
+  const { volumeDirectory, nodeLocalVolumes } = kit.settings
   if (provisioner.startsWith('kubernetes.io/') && (provisioner !== hostPathProvisioner || !volumeDirectory))
     return fail(`no volume plugin matched name: ${provisioner}`)
   const marked = await mark(binder, claim, provisioner)
@@ -36,7 +36,12 @@ export async function provision(binder: Binder, claim: PersistentVolumeClaim, st
       `Mount options are not supported by the provisioner but StorageClass "${storageClass.metadata.name}" has mount options ${options}`,
     )
   }
-  const volume = volumeFor(marked, storageClass, volumeDirectory ?? '')
+  const node = nodeLocalVolumes ? marked.metadata.annotations?.[selectedNodeAnnotation] : undefined
+  if (nodeLocalVolumes && !node)
+    return fail(
+      `StorageClass "${storageClass.metadata.name}" needs volumeBindingMode WaitForFirstConsumer: a directory is on one host only`,
+    )
+  const volume = volumeFor(marked, storageClass, volumeDirectory ?? '', node)
   try {
     await kit.client.create(persistentVolumes, volume)
   } catch (error) {
@@ -67,6 +72,7 @@ function volumeFor(
   claim: PersistentVolumeClaim,
   { metadata, reclaimPolicy = 'Delete' }: StorageClass,
   directory: string,
+  node: string | undefined,
 ): PersistentVolume {
   const { uid = '', name, namespace, resourceVersion } = claim.metadata
   const volumeName = `pvc-${uid}`
@@ -83,9 +89,14 @@ function volumeFor(
       capacity: { storage: claim.spec?.resources?.requests?.['storage'] ?? '0' },
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, namespace, uid, resourceVersion },
       hostPath: { path: `${directory}/${volumeName}`, type: 'DirectoryOrCreate' },
+      ...(node ? { nodeAffinity: affinityTo(node) } : {}),
       persistentVolumeReclaimPolicy: reclaimPolicy,
       storageClassName: metadata.name,
       volumeMode: claim.spec?.volumeMode,
     },
   }
+}
+
+function affinityTo(node: string): VolumeNodeAffinity {
+  return { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }] }] } }
 }
