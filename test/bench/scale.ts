@@ -2,11 +2,14 @@
  * Large simulated clusters: time, CPU time and resident memory for starting the nodes and for running one Deployment on them, and
  * CPU use at rest. `node dist/test/bench/scale.js NODES PODS` measures one size; without arguments, each standard size in turn.
  */
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createCluster } from '../../src/index.js'
 import { apiOf, until } from '../support/cluster.js'
 import { runProgram } from './child.js'
-import { report } from './report.js'
+import { peerDirectory, startPeer } from './peer.js'
+import { report, reportRatio } from './report.js'
 
 const bench = 'scale'
 const sizes = [
@@ -46,13 +49,29 @@ async function deploy(kubeconfig: string, replicas: number): Promise<void> {
   api.close()
 }
 
+/** Linux counts in ticks of 10 ms. */
+function childrenCpuMs(): number {
+  const pids = execFileSync('pgrep', ['-P', String(process.pid)], { encoding: 'utf8' }).match(/\d+/g)
+  const ticks = pids.flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13))
+  return ticks.reduce((sum, one) => sum + 10 * Number(one), 0)
+}
+
 /** Waits first for idle controllers to release their threads and for V8 to shrink its heaps. */
-async function measureRest(what: string): Promise<void> {
+async function cpuAtRest(what: string, readCpuMs: () => number): Promise<number> {
   await pause(30_000)
-  const [seconds, before] = [30, cpuMs()]
+  const [seconds, before] = [30, readCpuMs()]
   await pause(seconds * 1000)
-  report({ bench, what: `${what} at rest: CPU time per second`, unit: 'ms' }, [(cpuMs() - before) / seconds])
+  const perSecond = (readCpuMs() - before) / seconds
+  report({ bench, what: `${what} at rest: CPU time per second`, unit: 'ms' }, [perSecond])
+  return perSecond
+}
+
+async function measureRest(what: string): Promise<void> {
+  const ours = await cpuAtRest(what, cpuMs)
   report({ bench, what: `${what} at rest: resident memory`, unit: 'MiB' }, [process.memoryUsage.rss() / 2 ** 20])
+  if (!peerDirectory) return
+  await using _peer = await startPeer()
+  reportRatio(bench, `${what} at rest: upstream's CPU time / Troupe's`, (await cpuAtRest(`upstream's ${what}`, childrenCpuMs)) / ours)
 }
 
 async function run(nodes: number, pods: number): Promise<void> {
