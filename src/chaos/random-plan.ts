@@ -64,10 +64,14 @@ const sides = ({ random, replicas }: Draw): { a: string[]; b: string[] } => {
   const [alone = '', ...rest] = random.shuffle(replicas)
   return { a: [alone], b: rest.length > 0 ? rest.sort() : ['apiserver'] }
 }
-const between = ({ random, replicas }: Draw): { from: string[]; to: string[] } => ({
-  from: [random.pick(replicas)],
-  to: ['store-replica'],
-})
+/** A link between replicas or, if there is only one, a link of the API server. */
+const between = ({ random, replicas, roles }: Draw): { from: string[]; to: string[] } => {
+  if (replicas.length > 1 || !roles.has('apiserver')) return { from: [random.pick(replicas)], to: ['store-replica'] }
+  const peer = [random.pick(['store-replica', 'controller', 'scheduler', 'kubelet'].filter((role) => roles.has(role)))]
+  return random.chance(0.5) ? { from: ['apiserver'], to: peer } : { from: peer, to: ['apiserver'] }
+}
+/** These act only on casts, which the replicas send to each other. */
+const castKinds: readonly SafeKind[] = ['drop', 'duplicate', 'reorder']
 const someRequests = ({ random, roles }: Draw): object => {
   const clients = ['controller', 'kubelet'].filter((role) => roles.has(role)).map((role) => ({ actor: [role] }))
   return random.pick([{}, { verb: ['write'] }, { verb: ['read'] }, ...clients, { resource: ['pods'] }])
@@ -108,12 +112,15 @@ export const safeKinds = Object.keys(draws) as readonly SafeKind[]
 export function randomPlan(options: RandomPlanOptions): Plan {
   const { seed, stage, actors, durationMs = 20_000, stepsMax = 8, endsMax = Number.POSITIVE_INFINITY } = options
   const random = createRandom(`plan/${seed}`)
-  const allowed = safeKinds.filter((kind) => (options.kinds ?? safeKinds).includes(kind) && catalogue[kind].stages.includes(stage))
+  const replicas = actors.filter(({ role }) => role === 'store-replica').map(({ name }) => name)
+  const wanted = safeKinds.filter((kind) => (options.kinds ?? safeKinds).includes(kind) && catalogue[kind].stages.includes(stage))
+  const effective = wanted.filter((kind) => replicas.length > 1 || !castKinds.includes(kind))
+  const allowed = effective.length > 0 ? effective : wanted
   const on = options.everyKind ? allowed : allowed.filter(() => random.chance(0.4))
   const kinds = on.length > 0 ? on : [random.pick(allowed)]
   const draw: Draw = {
     random,
-    replicas: actors.filter(({ role }) => role === 'store-replica').map(({ name }) => name),
+    replicas,
     others: actors.filter(({ role }) => role !== 'store-replica').map(({ name }) => name),
     roles: new Set(actors.map(({ role }) => role)),
   }

@@ -171,6 +171,19 @@ t.test('a random plan asks nothing of actors that there are not', async (t) => {
     t.doesNotThrow(() => checkPlan(randomPlan({ seed: String(i), stage: 'sim', actors: few }), 'sim', few), `seed ${i}`)
 })
 
+t.test('with one replica, a random plan has message faults only where messages flow', async (t) => {
+  const few = actors.filter(({ name, role }) => role !== 'store-replica' || name === 'store-1')
+  const faults = Array.from({ length: 60 }, (_, i) => randomPlan({ seed: String(i), stage: 'sim', actors: few }).steps)
+    .flat()
+    .map(({ fault }) => fault)
+    .filter((fault) => 'from' in fault)
+  t.same([...new Set(faults.map(({ type }) => type))].sort(), ['clog', 'delay'], 'the others act only on Raft messages')
+  t.same(
+    faults.filter(({ from, to }) => ![...from, ...to].includes('apiserver')),
+    [],
+  )
+})
+
 t.test('shrinking leaves what fails', async (t) => {
   const plan = randomPlan({ seed: 'many', stage: 'sim', actors, stepsMax: 8, kinds: ['kill', 'pause', 'slow'] })
   const steps = [...plan.steps, ...parsePlan(step({ type: 'pause', actors: ['store-2'] }, { name: 'guilty', for: '4s' })).steps]
