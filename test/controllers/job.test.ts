@@ -82,6 +82,13 @@ t.test('index intervals are read and written as in status', (t) => {
   t.end()
 })
 
+t.test('a Job completes although the clock was set back after its start', async (t) => {
+  for (const offsetMs of [600_000, -600_000]) {
+    const status = { startTime: formatTime(now + offsetMs), succeeded: 1, conditions: [{ type: 'SuccessCriteriaMet', status: 'True' }] }
+    t.equal(plan(job({ completions: 1 }, { status }), []).status.completionTime, formatTime(now + Math.max(0, offsetMs)))
+  }
+})
+
 t.test('as many pods are made as may and need run', (t) => {
   for (const [what, spec, pods, status, want] of [
     ['parallelism', { completions: 10, parallelism: 3 }, [], {}, 3],

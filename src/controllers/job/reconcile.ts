@@ -7,7 +7,7 @@
  */
 import type { Job, JobCondition, JobStatus } from '../../api/types/batch-v1.js'
 import type { Pod } from '../../api/types/core-v1.js'
-import { formatTime } from '../../client/time.js'
+import { formatTime, parseTime } from '../../client/time.js'
 import { isPodActive, isPodTerminal, isPodTerminating } from '../framework/pods.js'
 import { formatIndexes, parseIndexes } from './intervals.js'
 import {
@@ -73,6 +73,8 @@ export function planJob(observed: ObservedJob): JobPlan {
   const counting = countPods(job, tally, observed.pods, verdict, failedIndexes, going)
   const { conditions, events } = conditionsOf(job, verdict, counting.settled, now)
   const complete = conditions.find(({ type, status }) => type === 'Complete' && status === 'True')
+  // The API refuses a completion before the start, which a clock that was set back would give.
+  const completedAt = Math.max(now, parseTime(job.status?.startTime ?? observed.job.status?.startTime) ?? now)
   const status: JobStatus = {
     ...job.status,
     // A Job that finishes as it is being suspended keeps its start time.
@@ -83,7 +85,7 @@ export function planJob(observed: ObservedJob): JobPlan {
     ...counting.status,
     ...(failedIndexes ? { failedIndexes: formatIndexes(failedIndexes) } : {}),
     conditions,
-    ...(complete ? { completionTime: job.status?.completionTime ?? formatTime(now) } : {}),
+    ...(complete ? { completionTime: job.status?.completionTime ?? formatTime(completedAt) } : {}),
   }
   const waits = [scale.waitMs, verdict ? undefined : deadlineMs(job, now)].filter((ms) => ms !== undefined)
   return {
