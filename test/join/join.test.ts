@@ -3,6 +3,7 @@ import 'reflect-metadata'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { createServer } from 'node:https'
+import { createServer as createTcpServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SubjectAlternativeNameExtension } from '@peculiar/x509'
@@ -192,6 +193,25 @@ await t.test("a running node neither re-creates its deleted Node nor takes over 
   const { labels } = (await client.get('node/reused')).metadata
   await problem(/belongs to another host/)
   t.same((await client.get('node/reused')).metadata.labels, labels)
+})
+
+await t.test('a server that is down is tried once per start, since each try can take a connection timeout', async (t) => {
+  let tries = 0
+  const down = createTcpServer((socket) => {
+    tries++
+    socket.destroy()
+  })
+  await once(down.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => down.close())
+  const dataDir = join(root, 'patient')
+  const servers = [`https://127.0.0.1:${down.address().port}`, server]
+  const firstJoin = { ...good, token: (await tokens.create()).token, nodeName: 'patient', server: servers }
+  for (const options of [firstJoin, {}]) {
+    tries = 0
+    await using node = await joinCluster({ ...options, dataDir })
+    t.same([tries, node.server], [1, server])
+  }
+  await client.delete('node/patient')
 })
 
 await t.test('a node restarts from its data directory, and waits for its control plane', async (t) => {

@@ -50,16 +50,16 @@ async function storedConnection({
   }
   if (caCertHash) pinnedCa(stored.ca, caCertHash, "the data directory's")
   const server = [...new Set([...settings.servers, ...stored.server])]
-  // Only for the clock check: with a wrong clock, valid certificates look expired.
-  await fetchClusterInfo({ server, insecure: true }, signal)
-  if (expiry > Date.now()) return { ...stored, server }
+  // For the clock check: with a wrong clock, valid certificates look expired.
+  const { servers } = await fetchClusterInfo({ server, insecure: true }, signal)
+  if (expiry > Date.now()) return { ...stored, server: servers }
   return unusable('CertificateExpired', `the node's certificate expired at ${new Date(expiry).toISOString()}`)
 }
 
 export async function bootstrap(request: BootstrapRequest): Promise<Bootstrapped> {
   const { settings, token = '', caCertHash = '', signal } = request
   const stored = await storedConnection(request)
-  const { server, ca } = stored ?? { server: settings.servers, ca: await discover(settings.servers, token, caCertHash, signal) }
+  const { server, ca } = stored ?? (await discover(settings.servers, token, caCertHash, signal))
   const transport = createHttpTransport(stored ?? { server, ca, token })
   try {
     const client = clientOf(transport, signal)

@@ -7,6 +7,7 @@ import { pemOfDer } from '../../base/der.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { pemBlocks } from '../../base/pem.js'
 import { createHttpTransport, type HttpTransportOptions } from '../../client/drivers/http.js'
+import type { NodeConnection } from '../../client/drivers/node-kubeconfig.js'
 import { caCertHashOf } from '../../cluster/drivers/bootstrap-secrets.js'
 import { poll } from './api.js'
 import { parseConfig } from './profile.js'
@@ -22,6 +23,8 @@ const newToken = 'Create one with "troupe token create --print-join-command".'
 interface Response {
   readonly status: number
   readonly body: string
+  /** The servers, starting with the one that responded, so that later requests do not wait for one that is down. */
+  readonly servers: readonly string[]
 }
 
 /** Throws 'ServerUnreachable' or 'ClockSkew'. */
@@ -39,7 +42,7 @@ export async function fetchClusterInfo(options: HttpTransportOptions, signal: Ab
       if (size > responseBytesMax) throw new CodedError('JoinRefused', "the server's cluster-info is larger than 2 MiB")
       body.push(chunk)
     }
-    return { status, body: Buffer.concat(body).toString() }
+    return { status, body: Buffer.concat(body).toString(), servers: [...new Set([transport.server(), options.server].flat())] }
   } catch (error) {
     if (!(error instanceof CodedError && error.cause)) throw error
     throw new CodedError('ServerUnreachable', `no connection to ${options.server}: ${messageOf(error.cause)}`, { cause: error })
@@ -78,10 +81,16 @@ export function pinnedCa(bundle: string, caCertHash: string, whose = "the server
   throw new CodedError('CaMismatch', `${whose} CA does not have the hash ${caCertHash}. The hash is wrong, or this is another cluster.`)
 }
 
-/** Resolves with the cluster's CA bundle. */
-export async function discover(server: readonly string[], token: string, caCertHash: string, signal: AbortSignal): Promise<string> {
-  const claimed = await readClusterInfo(await fetchClusterInfo({ server, insecure: true }, signal))
-  const verified = { server, ca: pinnedCa(claimed.ca, caCertHash) }
+/** Resolves with the cluster's CA bundle, and the servers in the order to try. */
+export async function discover(
+  servers: readonly string[],
+  token: string,
+  caCertHash: string,
+  signal: AbortSignal,
+): Promise<Pick<NodeConnection, 'server' | 'ca'>> {
+  const unverified = await fetchClusterInfo({ server: servers, insecure: true }, signal)
+  const claimed = await readClusterInfo(unverified)
+  const verified = { server: unverified.servers, ca: pinnedCa(claimed.ca, caCertHash) }
   const [id, secret = ''] = token.split('.')
   const refusal = (reason: string) => new CodedError('InvalidToken', `the token "${id}" ${reason}. ${newToken}`)
   const deadline = Date.now() + signatureWaitMs
@@ -94,6 +103,6 @@ export async function discover(server: readonly string[], token: string, caCertH
       throw refusal(signature && !isSigned ? 'has the wrong secret' : 'has expired, or does not exist in this cluster')
     // The signer needs a moment after a token is created or cluster-info changes.
     if (!isSigned && Date.now() > deadline) throw refusal('has not signed cluster-info; it needs the "signing" usage')
-    return isSigned ? ca : undefined
+    return isSigned ? { server: verified.server, ca } : undefined
   })
 }
