@@ -84,6 +84,17 @@ t.test('only the bundle is served, with its licences and a content security poli
   for (const name of ['preact', 'uplot', '@xterm/xterm', 'diff']) t.match(licenses, new RegExp(`^${name}\n[^]{1,60}Copyright`, 'm'))
 })
 
+t.test('repeating Pause or Partition adds no second fault', async (t) => {
+  for (const action of ['pause', 'pause', 'partition', 'partition'])
+    await call('actors/act', { name: 'scheduler', action, peer: 'store-1' })
+  await call('actors/act', { name: 'scheduler', action: 'partition', peer: 'apiserver' })
+  t.same(
+    cluster.chaos.active().faults.map(({ fault }) => fault.b ?? fault.type),
+    ['pause', ['store-1'], ['apiserver']],
+  )
+  await cluster.chaos.healAll()
+})
+
 t.test('bad input gets an error that names the cause', async (t) => {
   t.match(await send('/api/actors/act', { body: '{' }), { status: 400, text: 'must be a JSON object' })
   t.match(await send('/api/actors/act', { body: 'x'.repeat(5 * 2 ** 20) }), { status: 413, text: '4 MiB' })

@@ -1,5 +1,8 @@
 /** The back end of the Actors view. None of it uses the API server. */
+import { semanticallyEqual } from '../../api/meta/equality.js'
 import { CodedError } from '../../base/errors.js'
+import { parseFault } from '../../chaos/parse-fault.js'
+import type { FaultInput } from '../../chaos/plan-input.js'
 import type { JournalEntry } from '../../cluster/journal.js'
 import { type ActorLogLine, type ActorsApi, actorsIn } from '../protocol/actors.js'
 import { ActorSampler } from './actor-sampler.js'
@@ -19,13 +22,18 @@ export function actorRoutes(backend: Backend): Routes<ActorsApi> {
   // A fault wakes every dormant actor that it names.
   const othersAwake = (name: string) =>
     actorsIn(parts.supervisor.tree()).flatMap((one) => (one.dormant || one.name === name ? [] : one.name))
+  const injectOnce = async (fault: FaultInput) => {
+    const withDefaults = parseFault(fault)
+    if (!cluster.chaos.active().faults.some((active) => semanticallyEqual(active.fault, withDefaults))) await cluster.chaos.inject(fault)
+  }
   return {
     calls: {
       async act({ name, action, peer }) {
         const { state } = find(name)
         if (action === 'restart') await cluster.restart(name)
-        else if (action === 'partition') await cluster.chaos.inject({ type: action, a: [name], b: peer ? [peer] : othersAwake(name) })
-        else if (action === 'hang' || action === 'pause') await cluster.chaos.inject({ type: action, actors: [name] })
+        else if (action === 'partition') await injectOnce({ type: action, a: [name], b: peer ? [peer] : othersAwake(name) })
+        else if (action === 'pause') await injectOnce({ type: action, actors: [name] })
+        else if (action === 'hang') await cluster.chaos.inject({ type: action, actors: [name] })
         else if (action !== 'kill') throw new CodedError('BadRequest', `Unknown action "${action}"`)
         else if (!(await cluster.kill(name))) throw new CodedError('NotRunning', `Cannot kill ${name}: its state is ${state}`)
       },
