@@ -158,6 +158,7 @@ t.test('a node falls silent, its pods go after what they tolerate, and it comes 
   t.ok(took >= 40_000 && took <= 60_000, `after ${took} ms`)
   await world.until('it is tainted', () => world.api.get('nodes', 'a').spec.taints?.length === 2)
   await world.until('its pod is not ready', () => world.api.get('pods', 'default/on-a').status.conditions[0].status === 'False', 10_000)
+  t.has(world.api.get('pods', 'default/on-a').status, { podIP: '10.0.0.1' }, 'fields that the controller does not cache are kept')
   await world.run(290_000)
   t.notOk(world.api.get('pods', 'default/on-a').metadata.deletionTimestamp, 'tolerated still')
   await world.until('its pod is deleted', () => world.api.get('pods', 'default/on-a')?.metadata.deletionTimestamp, 20_000)

@@ -20,6 +20,7 @@ import { createDependent, deleteDependent, tryAgain } from '../framework/depende
 import { claim, controllerOf } from '../framework/ownership.js'
 import { isPodTerminal } from '../framework/pods.js'
 import { isEmptySelector, matcherOf } from '../framework/selector.js'
+import { trimPod } from '../framework/trim-pod.js'
 import { mutated } from '../mutants.js'
 import { type Action, type Plan, planDeployment } from './reconcile.js'
 import { revisionAnnotation, templateKey } from './revision.js'
@@ -42,7 +43,9 @@ export const deploymentController: Controller = {
       pods: kit.watch(podsResource, {
         indexes: claimIndexes,
         trim: (pod) => {
-          delete pod.spec
+          const { ownerReferences } = pod.metadata
+          trimPod(pod)
+          pod.metadata.ownerReferences = ownerReferences
         },
       }),
     }

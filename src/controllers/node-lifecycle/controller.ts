@@ -13,6 +13,7 @@ import { isConflict, isNotFound } from '../../client/status-error.js'
 import { formatTime } from '../../client/time.js'
 import { type Controller, type ControllerKit, enqueueSelf, type Settled } from '../framework/controller.js'
 import { podCondition } from '../framework/pods.js'
+import { trimPod } from '../framework/trim-pod.js'
 import {
   graceMs,
   nodeCondition,
@@ -50,7 +51,10 @@ export const nodeLifecycleController: Controller = {
           if (status) delete status.images
         },
       }),
-      pods: kit.watch(podsResource, { indexes: { node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) } }),
+      pods: kit.watch(podsResource, {
+        indexes: { node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
+        trim: (pod) => trimPod(pod, 'Ready'),
+      }),
       leases: kit.watch(leasesResource, { select: { namespace: leaseNamespace } }),
       signs: new Map(),
       lastEviction: new Map(),
@@ -142,17 +146,15 @@ function isSilent({ context, settings }: ControllerKit, { signs, leases }: State
 async function markPodsNotReady(kit: ControllerKit, { pods }: State, node: Node): Promise<void> {
   for (const pod of pods.cache.byIndex('node', node.metadata.name)) {
     if (podCondition(pod, 'Ready')?.status !== 'True') continue
-    const { name, namespace } = pod.metadata
-    const time = formatTime(kit.now())
-    const conditions = (pod.status?.conditions ?? []).map((one) =>
-      one.type === 'Ready' ? { ...one, status: 'False', lastTransitionTime: time } : one,
-    )
+    const { name, namespace = '', resourceVersion } = pod.metadata
+    const conditions = [{ type: 'Ready', status: 'False', lastTransitionTime: formatTime(kit.now()) }]
+    const patch = { metadata: { resourceVersion }, status: { conditions } }
     try {
       kit.events.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready')
       kit.writes.wrote(
         keyOf(node),
         pods,
-        await kit.client.updateStatus(podsResource, { ...pod, status: { ...pod.status, conditions } }, namespace ? { namespace } : {}),
+        await kit.client.patch(podsResource, name, 'strategic', patch, { namespace, subresource: 'status' }),
       )
     } catch (error) {
       if (isNotFound(error) || isConflict(error)) kit.context.log.debug('pod changed before it could be marked not ready', { pod: name })

@@ -11,6 +11,7 @@ import type { Controller, ControllerKit } from '../framework/controller.js'
 import { deleteDependent } from '../framework/dependents.js'
 import { announceDisruption } from '../framework/disruption.js'
 import { isPodTerminal } from '../framework/pods.js'
+import { trimPod } from '../framework/trim-pod.js'
 import { podsToCollect } from './reconcile.js'
 
 /** Milliseconds between two looks at all pods. */
@@ -30,14 +31,7 @@ export const podGarbageCollectorController: Controller = {
   workers: 1,
   start(kit) {
     const nodes = kit.watch(nodesResource)
-    const pods = kit.watch(podsResource, {
-      trim(pod) {
-        const { name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp } = pod.metadata
-        pod.metadata = { name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp }
-        pod.spec = { containers: [], nodeName: pod.spec?.nodeName }
-        pod.status = { phase: pod.status?.phase, reason: pod.status?.reason }
-      },
-    })
+    const pods = kit.watch(podsResource, { trim: trimPod })
     /** Nodes that pods name and nobody has, and since when, by the monotonic clock. */
     const missing = new Map<string, number>()
     kit.queue.add(sweep)

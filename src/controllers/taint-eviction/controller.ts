@@ -3,6 +3,7 @@ import type { Node, Taint } from '../../api/types/core-v1.js'
 import { keyOf, nodes as nodesResource, pods as podsResource } from '../../client/resources.js'
 import { type Controller, enqueueSelf } from '../framework/controller.js'
 import { createTimedEviction } from '../framework/timed-eviction.js'
+import { trimPod } from '../framework/trim-pod.js'
 import { evictionTime } from './reconcile.js'
 
 const disruption = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' }
@@ -15,7 +16,14 @@ export const taintEvictionController: Controller = {
         delete node.status
       },
     })
-    const pods = kit.watch(podsResource, { indexes: { node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) } })
+    const pods = kit.watch(podsResource, {
+      indexes: { node: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) },
+      trim(pod) {
+        const tolerations = pod.spec?.tolerations
+        trimPod(pod, 'PodScheduled')
+        if (pod.spec) pod.spec.tolerations = tolerations
+      },
+    })
     const evict = createTimedEviction(kit, pods, {
       eventReason: 'TaintManagerEviction',
       words: (key) => ({ marked: `Marking for deletion Pod ${key}`, cancelled: `Cancelling deletion of Pod ${key}` }),
