@@ -104,7 +104,7 @@ export class Run implements RunControl, OperatorListener {
   #fail(error: unknown): void {
     const check = codeOf(error) ?? ''
     if (!symptomCodes.includes(check)) throw error
-    if (!this.#options.test) throw operatorError(this.testbed, check, messageOf(error))
+    if (!this.#options.test) throw referenceRunError(this.testbed, check, messageOf(error))
     this.failures.push({ check, message: messageOf(error) })
     if ('steps' in this.testbed.workload) this.#recordDifferences()
   }
@@ -274,6 +274,17 @@ export class Run implements RunControl, OperatorListener {
   track(work: Promise<unknown>): void {
     this.#tracked.push(Promise.allSettled([work]))
   }
+}
+
+/** An operator that retries a forbidden list never settles, and the permission is then the cause to report. */
+function referenceRunError(testbed: Testbed, code: string, message: string): CodedError {
+  const { forbidden, hasWatched } = testbed.operator
+  if (code !== 'NotSettled' || forbidden.size === 0 || hasWatched) return operatorError(testbed, code, message)
+  return operatorError(
+    testbed,
+    'NoWrites',
+    'The operator did not start watching, and some of its requests are forbidden. Check its permissions.',
+  )
 }
 
 /** Adds the evidence that usually explains the problem. */

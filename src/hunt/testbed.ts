@@ -72,8 +72,6 @@ function notSettled({ operator, observer: { lastChange }, settings }: Testbed, b
       'OperatorFailed',
       `The operator sent no API request within ${limit}. It must read $KUBECONFIG, or be given {kubeconfig} as an argument.`,
     )
-  if (operator.forbidden.size > 0 && !operator.hasWatched)
-    return new CodedError('NoWrites', 'The operator did not start watching, and some of its requests are forbidden. Check its permissions.')
   if (!lastChange || lastChange.timeMs < began + settings.timeoutMs / 2)
     return new CodedError('NotSettled', `The operator did not settle within ${limit}: it keeps computing or sending requests`)
   const { path } = lastChange

@@ -8,6 +8,8 @@ import { base, needsPython, python, widget } from './fixtures.js'
 t.setTimeout(1_200_000)
 const small = { ...base, command: python, workload: [{ apply: widget }] }
 const elsewhere = [{ apply: widget, namespace: 'kube-public' }]
+const unprivileged = { serviceAccount: 'default', timeoutMs: 5_000 }
+const busy = ['sh', '-c', '"$@" & while :; do :; done', 'sh', ...python]
 
 for (const [title, options, code, message] of [
   ['does not exist', { command: ['./no-such-operator'] }, 'OperatorFailed', /could not be run.*ENOENT/],
@@ -15,7 +17,13 @@ for (const [title, options, code, message] of [
   ['never connects', { command: ['sleep', '600'], timeoutMs: 300 }, 'OperatorFailed', /no API request/],
   ['never writes', { workload: elsewhere }, 'NoWrites', /changed no object/],
   ['never settles', { command: [...python, 'hot-loop'], timeoutMs: 8_000 }, 'NotSettled', /Widget:status.seen/],
-  ['lacks permissions', { serviceAccount: 'default', timeoutMs: 5_000 }, 'NoWrites', /Forbidden requests: list widgets/],
+  ['lacks permissions', unprivileged, 'NoWrites', /Forbidden requests: list widgets/],
+  [
+    'lacks permissions and is never idle',
+    { ...unprivileged, command: busy },
+    'NoWrites',
+    /Forbidden requests: list widgets.*listing again/s,
+  ],
 ])
   t.test(`an operator that ${title} is an error`, { ...needsPython }, (t) => t.rejects(hunt({ ...small, ...options }), { code, message }))
 
