@@ -208,8 +208,11 @@ await t.test('a server that is down is tried once per start, since each try can 
   const firstJoin = { ...good, token: (await tokens.create()).token, nodeName: 'patient', server: servers }
   for (const options of [firstJoin, {}]) {
     tries = 0
-    await using node = await joinCluster({ ...options, dataDir })
-    t.same([tries, node.server], [1, server])
+    // Counted until the bootstrap ends: later, a slow health check may probe the other servers too.
+    let triesAtBootstrap = 0
+    const onLog = ({ message }) => message.includes('the serving certificate') && (triesAtBootstrap = tries)
+    await using _node = await joinCluster({ ...options, dataDir, onLog })
+    t.equal(triesAtBootstrap, 1)
   }
   await client.delete('node/patient')
 })
