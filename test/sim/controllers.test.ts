@@ -37,3 +37,10 @@ t.test('controllers retry a conflict that no watch event follows', { timeout: 30
     t.equal(result.message, '', `seed ${seed}`)
   }
 })
+
+t.test('a token cleaner whose clock is set back is no failure', { timeout: 300_000 }, async (t) => {
+  const fault = { type: 'clock-skew', actors: ['legacy-serviceaccount-token-cleaner-controller'], offsetMs: -3_600_000 }
+  const plan = parsePlan({ name: 'skew', duration: '12s', steps: [{ name: 'skew', at: '0s', for: '12s', fault }] })
+  const { result } = await playScenario({ scenario: controllers, seed: '1', options: { plan } }, { turn: nextTurn })
+  t.equal(result.message, '')
+})

@@ -1,12 +1,13 @@
 /** Gives every controller work while faults are injected, and checks each result and all invariants. */
 import type { ComponentSettings } from '../../cluster/options.js'
+import type { Stagehand } from '../stagehand.js'
 import { clusterTasks } from './controllers/cluster.js'
 import { authority, credentialTasks } from './controllers/credentials.js'
 import { storageTasks } from './controllers/storage.js'
 import { User } from './controllers/user.js'
 import { workloadTasks } from './controllers/workloads.js'
 import { playJudged } from './judged.js'
-import type { Scenario } from './scenario.js'
+import type { Scenario, ScenarioOptions } from './scenario.js'
 
 const tasks = [...workloadTasks, ...storageTasks, ...credentialTasks, ...clusterTasks]
 
@@ -29,19 +30,34 @@ function components(): ComponentSettings {
   }
 }
 
+function play(hand: Stagehand, options: ScenarioOptions): Promise<void> {
+  let endClockFaults = (): void => {}
+  const user = new User(hand, new Promise((resolve) => (endClockFaults = resolve)))
+  const observed: ScenarioOptions = {
+    ...options,
+    onPlan(plan) {
+      if (!plan.steps.some(({ fault }) => fault.type.startsWith('clock-'))) endClockFaults()
+      options.onPlan?.(plan)
+    },
+    onResult(result) {
+      endClockFaults()
+      options.onResult?.(result)
+    },
+  }
+  return playJudged(hand, observed, {
+    faultsMs: 6000,
+    workload: false,
+    async work() {
+      await Promise.all(tasks.map((task) => user.pause(3000).then(() => task(user))))
+    },
+  })
+}
+
 export const controllers: Scenario = {
   name: 'controllers',
   description: 'gives every controller work under random faults; checks each result and the Kubernetes invariants',
   cast: 'cluster',
   // One store replica keeps a seed cheap. The store and storm scenarios cover replication.
   world: () => ({ nodes: 2, replicas: 1, components: components() }),
-  play: (hand, options) =>
-    playJudged(hand, options, {
-      faultsMs: 6000,
-      workload: false,
-      async work() {
-        const user = new User(hand)
-        await Promise.all(tasks.map((task) => user.pause(3000).then(() => task(user))))
-      },
-    }),
+  play,
 }

@@ -84,6 +84,8 @@ async function legacyToken(user: User): Promise<void> {
   })
   await user.expect(api.secrets, 'robot', 'has a token', ({ data }) => data?.['token'])
   await user.patch(api.serviceAccounts, 'robot', { secrets: [{ name: 'robot' }] })
+  // To a cleaner whose clock is behind, the token is new.
+  await user.clockFaultsEnded
   await sleep(user.hand.context.clock, 2000)
   // The cleaner sweeps at start and then daily. The token is old enough now, so a restart brings the next sweep forward.
   await user.retry('restart the token cleaner', async () => {

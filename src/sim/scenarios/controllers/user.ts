@@ -17,9 +17,12 @@ function locate({ namespaced }: ResourceType, key: Key): { name: string; namespa
 
 export class User {
   readonly hand: Stagehand
+  /** Resolves at once if the plan has no clock fault. */
+  readonly clockFaultsEnded: Promise<void>
 
-  constructor(hand: Stagehand) {
+  constructor(hand: Stagehand, clockFaultsEnded: Promise<void>) {
     this.hand = hand
+    this.clockFaultsEnded = clockFaultsEnded
   }
 
   /** Sleeps for a random time up to `msMax`. */
