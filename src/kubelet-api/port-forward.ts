@@ -31,7 +31,8 @@ const encoder = new TextEncoder()
 
 /** `portLists` are comma-separated, and used only with numbered channels. Throws ApiError 400 and 403. */
 export function portForwardReply({ kubelet, compression }: Backend, pod: PodName, portLists: readonly string[], incoming: Incoming): Reply {
-  const forward: Forward = (port, received, data, error) => carry(kubelet, { ...pod, port }, { received, data, error })
+  const whenGone = afterAbort(incoming.signal)
+  const forward: Forward = (port, received, data, error) => carry(kubelet, { ...pod, port }, { received, data, error }, whenGone)
   if (asksForSpdy(incoming)) return spdyReply(incoming, [spdyProtocol], (duplex) => serveSpdy(duplex, compression, pairs(forward)))
   if (incoming.upgrade !== 'websocket') throw badRequest('Upgrade request required')
   const offered = offeredProtocols(incoming.headers)
@@ -49,11 +50,28 @@ export function portForwardReply({ kubelet, compression }: Backend, pod: PodName
   return { type: 'websocket', protocol, headers: {}, run: (socket) => runNumbered(socket, ports, forward) }
 }
 
+/** Calls `action` once the client is gone. The result cancels that. */
+type WhenGone = (action: () => void) => () => void
+
+/** Shares one listener, because a client forwards any number of connections. */
+function afterAbort(signal: AbortSignal): WhenGone {
+  const actions = new Set<() => void>()
+  signal.addEventListener('abort', () => {
+    for (const action of actions) action()
+  })
+  return (action) => {
+    if (signal.aborted) action()
+    else actions.add(action)
+    return () => void actions.delete(action)
+  }
+}
+
 /** Carries bytes between a client and a port of the pod until either has ended. */
 async function carry(
   kubelet: Backend['kubelet'],
   to: PodName & { readonly port: number },
   { received, data, error }: { readonly received: AsyncIterable<Uint8Array>; readonly data: Outlet; readonly error: Outlet },
+  whenGone: WhenGone,
 ): Promise<void> {
   try {
     const stream = kubelet.stream('dial', { ...to, localhost: true })
@@ -61,6 +79,8 @@ async function carry(
       try {
         for await (const bytes of received) await stream.send({ bytes })
         stream.end()
+        // Not earlier, so that the pod gets everything that the client sent.
+        void stream.closed.then(whenGone(() => stream.close()))
       } catch {
         stream.close()
       }

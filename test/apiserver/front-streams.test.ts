@@ -3,22 +3,67 @@ import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
 import https from 'node:https'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { PassThrough, Writable } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { KubeConfig, PortForward } from '@kubernetes/client-node'
 import t from 'tap'
 import { CodedError } from '../../src/base/errors.js'
 import { createHeaderCompression } from '../../src/http/drivers/compression.js'
 import { spdyDictionary } from '../../src/http/spdy-dictionary.js'
-import type { Stream } from '../../src/kernel/stream.js'
+import { serveConnection } from '../../src/node/kubelet/streams.js'
+import { connectionOf } from '../../src/node/runtime/drivers/client.js'
 import { adminToken, createFrontWorld, type FrontWorld } from '../support/front-world.js'
 import { kubectlPath, noKubectl } from '../support/kubectl.js'
 import { playKubelet } from '../support/played-kubelet.js'
 
 const encoder = new TextEncoder()
+
+/** A web server in a pod: reports what it was asked. */
+const web = createHttpServer((request, response) => {
+  if (request.url === '/page')
+    return void response
+      .setHeader('content-type', 'text/html')
+      .end('<a class="x" href="/rewriteme">test</a><img src=\'/i.png\'><a href="//other/x">')
+  if (request.url === '/away') return void response.writeHead(302, { location: '/page' }).end()
+  let body = ''
+  request.on('data', (part: Buffer) => (body += part.toString()))
+  request.on('end', () => {
+    response.setHeader('set-cookie', ['a=1', 'b=2'])
+    response.write(
+      JSON.stringify({
+        method: request.method,
+        url: request.url,
+        body,
+        authorization: request.headers.authorization ?? null,
+        forwarded: request.headers['x-forwarded-proto'],
+      }),
+    )
+    response.end()
+  })
+})
+web.on('upgrade', (_request, socket) => {
+  socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n')
+  socket.on('data', (data: Buffer) => socket.write(data.toString().toUpperCase()))
+})
+/** A port of the pod whose connections each test handles itself. */
+const bare = createServer({ allowHalfOpen: true })
+const podServers = { 8080: web, 8082: bare }
+for (const server of [web, bare]) {
+  // Neither server closes a connection when its client has ended.
+  server.on('connection', (socket) => socket.on('error', () => {}).unref())
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening')
+}
+/** Resolves when the kubelet has closed its latest connection to one of these servers. */
+let released: Promise<string>
+
 const kubelet = playKubelet({
   async dial({ port }, stream) {
-    if (port === 8080) return webServer(stream)
+    if (port in podServers) {
+      const socket = connect({ host: '127.0.0.1', port: podServers[port].address().port, allowHalfOpen: true })
+      released = new Promise((resolve) => socket.once('close', () => resolve('closed')))
+      return serveConnection(connectionOf(socket), stream)
+    }
     if (port === 8081) return stream.send({ bytes: encoder.encode('HTTP/1.1 200 OK\r\nNo name: x\r\nContent-Length: 0\r\n\r\n') })
     if (port === 81) throw new CodedError('BadRequest', 'connection refused')
     for await (const { bytes } of stream) await stream.send({ bytes: encoder.encode(new TextDecoder().decode(bytes).toUpperCase()) })
@@ -65,6 +110,17 @@ function talk(port: number, text: string): Promise<string> {
   })
 }
 
+/** Starts `kubectl port-forward` to one port and connects through it. */
+async function connectThrough(t, kubeconfig, port) {
+  const child = spawn(kubectlPath() as string, ['port-forward', 'pod/p', `:${port}`], { env: { ...process.env, KUBECONFIG: kubeconfig } })
+  t.teardown(() => void child.kill())
+  const [line] = await once(child.stdout, 'data')
+  const client = connect({ host: '127.0.0.1', port: Number(/:(\d+) ->/.exec(String(line))?.[1]), allowHalfOpen: true })
+  t.teardown(() => void client.destroy())
+  const [pod] = await once(bare, 'connection')
+  return { child, client: client.on('error', () => {}), pod }
+}
+
 async function forwarded(kubectl: string, kubeconfig: string, run: (port: number) => Promise<void>): Promise<string> {
   const child = spawn(kubectl, ['port-forward', 'pod/p', ':80', ':81'], { env: { ...process.env, KUBECONFIG: kubeconfig } })
   let stderr = ''
@@ -86,46 +142,6 @@ async function forwarded(kubectl: string, kubeconfig: string, run: (port: number
   child.kill()
   await ended
   return stderr
-}
-
-/** A web server in a pod: tells what it was asked. */
-async function webServer(stream: Stream<{ readonly bytes: Uint8Array }, { readonly bytes: Uint8Array }>): Promise<void> {
-  const server = createHttpServer((request, response) => {
-    if (request.url === '/page')
-      return void response
-        .setHeader('content-type', 'text/html')
-        .end('<a class="x" href="/rewriteme">test</a><img src=\'/i.png\'><a href="//other/x">')
-    if (request.url === '/away') return void response.writeHead(302, { location: '/page' }).end()
-    let body = ''
-    request.on('data', (part: Buffer) => (body += part.toString()))
-    request.on('end', () => {
-      response.setHeader('set-cookie', ['a=1', 'b=2'])
-      response.write(
-        JSON.stringify({
-          method: request.method,
-          url: request.url,
-          body,
-          authorization: request.headers.authorization ?? null,
-          forwarded: request.headers['x-forwarded-proto'],
-        }),
-      )
-      response.end()
-    })
-  })
-  server.on('upgrade', (_request, socket) => {
-    socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n')
-    socket.on('data', (data: Buffer) => socket.write(data.toString().toUpperCase()))
-    socket.on('end', () => socket.destroy())
-  })
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const socket = connect((server.address() as { port: number }).port, '127.0.0.1')
-  const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()))
-  socket.on('data', (data: Buffer) => void stream.send({ bytes: data }).catch(() => {}))
-  socket.on('end', () => stream.end())
-  for await (const { bytes } of stream) socket.write(bytes)
-  socket.end()
-  await closed
-  server.close()
 }
 
 t.test('the dictionary is the one that clients have', async (t) => {
@@ -172,6 +188,16 @@ t.test('streams', { skip: noKubectl() }, async (t) => {
     t.match(await run(['exec', 'p', '--', 'false']), { code: 3 })
     const much = await run(['exec', '-i', 'p', '--', 'cat'], 'y'.repeat(300_000))
     t.equal(much.stdout.length, 300_000)
+  })
+
+  t.test('a connection that the pod keeps open ends with kubectl', async (t) => {
+    const { child, client, pod } = await connectThrough(t, world.kubeconfig, 8082)
+    client.end('request')
+    t.equal(await text(pod.iterator({ destroyOnReturn: false })), 'request')
+    pod.write('reply')
+    t.equal(String((await once(client, 'data'))[0]), 'reply', 'a half-close leaves the other direction open')
+    child.kill()
+    t.equal(await released, 'closed')
   })
 
   t.test('the official client forwards over numbered channels', async (t) => {
@@ -268,7 +294,7 @@ t.test('proxies', async (t) => {
     t.match((await world.request('GET', `${pods}/p:81/proxy/`)).json, { code: 503, message: /^error trying to reach service: / })
   })
 
-  t.test('an upgrade is handed through', async (t) => {
+  t.test('an upgrade is handed through, and ends with its client', async (t) => {
     const answer = await new Promise<string>((resolve, reject) => {
       const request = https.request({
         host: '127.0.0.1',
@@ -289,5 +315,6 @@ t.test('proxies', async (t) => {
       request.end()
     })
     t.equal(answer, 'HELLO')
+    t.equal(await released, 'closed')
   })
 })

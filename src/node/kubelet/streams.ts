@@ -5,7 +5,7 @@ import { CodedError } from '../../base/errors.js'
 import type { Instance } from '../../kernel/behaviour.js'
 import type { Stream } from '../../kernel/stream.js'
 import type { ExecDown, ExecParams, ExecUp, LogsParams, PodName, StreamTarget } from '../../kubelet-api/protocol.js'
-import type { Session } from '../runtime/runtime.js'
+import type { Connection, Session } from '../runtime/runtime.js'
 import { createLogFormatter } from './logs.js'
 import type { KubeletParts } from './parts.js'
 import { logPath } from './pod-actions.js'
@@ -33,19 +33,27 @@ export function kubeletStreams(parts: StreamParts): NonNullable<Instance<Kubelet
       await serveSession(await parts.runtime.attach(record.id ?? '', { stdin, tty }), params, stream, 0)
     },
     dial: async ({ port, tls = false, localhost = false, ...name }, stream) => {
-      const connection = await parts.runtime.dial(readySandbox(parts, name), port, { tls, localhost })
-      const up = (async () => {
-        for await (const { bytes } of stream) await connection.write(bytes)
-        connection.end()
-      })().catch(() => connection.close())
-      try {
-        for await (const bytes of connection.input) await stream.send({ bytes: new Uint8Array(bytes) })
-        stream.end()
-        await up
-      } finally {
-        connection.close()
-      }
+      await serveConnection(await parts.runtime.dial(readySandbox(parts, name), port, { tls, localhost }), stream)
     },
+  }
+}
+
+type Chunk = { readonly bytes: Uint8Array }
+
+/** Copies both directions between a stream and a connection to a pod. A half-close passes through. */
+export async function serveConnection(connection: Connection, stream: Stream<Chunk, Chunk>): Promise<void> {
+  const up = (async () => {
+    for await (const { bytes } of stream) await connection.write(bytes)
+    connection.end()
+  })().catch(() => connection.close())
+  // A pod may ignore the half-close and stay silent.
+  void Promise.all([up, stream.closed]).then(() => connection.close())
+  try {
+    for await (const bytes of connection.input) await stream.send({ bytes: new Uint8Array(bytes) })
+    stream.end()
+    await up
+  } finally {
+    connection.close()
   }
 }
 
