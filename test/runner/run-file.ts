@@ -22,7 +22,11 @@ function describeFailure({ fullname, diag }): string {
     .slice(0, 30)
   // A test may attach `state` to its error, to have it printed in full.
   const state = typeof diag?.state === 'string' ? diag.state : ''
-  return [`${fullname}${place}`, ...details.map((line) => `  ${line.slice(0, 300)}`), state].join('\n').trimEnd()
+  // After a timeout, tap lists what keeps the process alive.
+  const handles = (diag?.handles ?? []).slice(0, 20).map((handle) => `open handle: ${JSON.stringify(handle)}`)
+  return [`${fullname}${place}`, ...[...details, ...handles].filter(Boolean).map((line) => `  ${line.slice(0, 300)}`), state]
+    .join('\n')
+    .trimEnd()
 }
 
 export async function runFile(root: string, file: string): Promise<FileResult> {

@@ -20,6 +20,20 @@ t.test('a file passes only if it asserts, finishes its plan and exits 0', async 
   t.equal(summarize([good], true).ok, false, 'a skip fails where tools are required')
 })
 
+t.test('a file that does not exit is reported with its open handles', async (t) => {
+  const root = t.testdir({
+    'package.json': '{"type":"module"}',
+    'leaking.test.js': `import { createServer } from 'node:net'
+      import t from 'tap'
+      const server = createServer().listen(0, '127.0.0.1', () => {
+        t.timeout()
+        server.close()
+      })
+      t.pass()`,
+  })
+  t.match((await runFile(root, 'leaking')).failures.join('\n'), /timeout![\s\S]*open handle: {"type":"Server"/)
+})
+
 t.test('every file is in exactly one tier', async (t) => {
   const select = (tier, ...prefixes) => selectFiles(join(import.meta.dirname, '..'), tier, prefixes)
   t.strictSame([...select('quick'), ...select('full')].sort(), select('quick', ''))
