@@ -10,7 +10,7 @@ const markup = '<img src=x id=injected onerror=alert(1)>'
 const container = { name: 'main', image: 'busybox', command: ['sh', '-c', `echo 'listening ${markup}'; exec sleep 3600`] }
 const spec = (cpu) => ({ terminationGracePeriodSeconds: 0, containers: [{ ...container, resources: { requests: { cpu } } }] })
 const pod = (name, cpu) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: spec(cpu) })
-const manifests = [deployment('web', 2, spec('100m')), pod('shell', '50m'), pod('too-big', '9000'), widgetCrd()]
+const manifests = [deployment('web', 2, spec('100m')), pod('too-big', '9000'), widgetCrd()]
 
 const { page, cluster, dashboard, visit, screenshot, problems } = withoutChromium
   ? {}
@@ -39,6 +39,9 @@ test('Actors opens first, with the tree, the message flow and plots', async (t) 
 })
 
 test('Resources explains a placed and a pending pod by plugin', async (t) => {
+  // Nothing is scored until the scheduler sees both nodes as schedulable.
+  await cluster.waitFor('pod/too-big', ({ status }) => status.conditions?.[0]?.message?.includes('2 Insufficient cpu'))
+  await cluster.apply(pod('shell', '50m'))
   const { spec } = await cluster.waitFor('pod/shell', 'Ready')
   await visit('resources?object=default/shell')
   await see('ContainersReady')
