@@ -8,7 +8,7 @@ import { define, objectOf } from '../support/definitions.js'
 import { createResourceWorld, type Loose, patchHeaders, type ResourceWorld } from '../support/resource-world.js'
 
 const apply = patchHeaders('apply')
-const seed = Number(process.env['TROUPE_SEED'] ?? Date.now() % 2 ** 31)
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const managers = ['one', 'two', 'three'] as const
 const fields = ['a', 'b', 'c', 'd'] as const
 

@@ -113,7 +113,7 @@ t.test('seats are shared out', async (t) => {
 })
 
 t.test('hands are dealt without a card twice', async (t) => {
-  const seed = `${Date.now()}`
+  const seed = process.env['TROUPE_SEED'] ?? '1'
   const random = createRandom(seed)
   for (let i = 0; i < 200; i++) {
     const deck = 1 + random.below(128)

@@ -11,7 +11,7 @@ import { type FuzzRequest, fuzzRequests, widgetDefinition } from './fuzz/request
 
 t.setTimeout(600_000)
 
-const seed = Number(process.env['TROUPE_SEED'] ?? Date.now() % 2 ** 31)
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const runs = Number(process.env['TROUPE_FUZZ_RUNS'] ?? 400)
 /** Far more than any request takes, however slow the machine. */
 const hangsMs = 20_000

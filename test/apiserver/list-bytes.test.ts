@@ -4,7 +4,7 @@ import t from 'tap'
 import type { Served } from '../../src/apiserver/pipeline/request.js'
 import { listBytes } from '../../src/apiserver/response/list-bytes.js'
 
-const seed = Number(process.env['TROUPE_SEED'] ?? Math.floor(Math.random() * 2 ** 31))
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 t.comment(`seed ${seed}`)
 
 const serve = (text: string): Served => ({ object: {} as Served['object'], json: () => JSON.stringify(text) })

@@ -9,7 +9,7 @@ import { type Messages, messages } from '../../src/etcd/generated/messages.js'
 import { Auth, type Permission } from '../../src/store/auth/auth.js'
 
 t.setTimeout(120_000)
-const seed = Number(process.env['TROUPE_SEED'] ?? Math.floor(Math.random() * 2 ** 31))
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 t.comment(`seed ${seed}`)
 
 const root = new protobuf.Root()

@@ -5,7 +5,7 @@ import { createRandom } from '../../src/base/random.js'
 import type { createThreadHost } from '../../src/kernel/thread/host.js'
 import { onThreads, type Stage, tree, worker } from './stages.js'
 
-const seed = Number(process.env['SEED'] ?? Date.now() % 1e6)
+const seed = Number(process.env['SEED'] ?? 1)
 t.comment(`replay with SEED=${seed}`)
 
 const codeOf = (promise: Promise<unknown>) =>

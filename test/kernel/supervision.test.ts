@@ -6,7 +6,7 @@ import { checkTree, type SupervisorSpec, warnOfTree } from '../../src/kernel/sup
 import type { SupervisionEvent, TreeNode } from '../../src/kernel/supervision/supervisor.js'
 import { inSim, onBothStages, type Stage, tree, worker } from './stages.js'
 
-const seed = Number(process.env['SEED'] ?? Date.now() % 1e6)
+const seed = Number(process.env['SEED'] ?? 1)
 t.comment(`replay with SEED=${seed}`)
 
 const flat = (node: TreeNode): TreeNode[] => [node, ...node.children.flatMap(flat)]

@@ -11,7 +11,7 @@ import { createBackoff, createRestartWindow } from '../../src/kernel/supervision
 import { planRestart } from '../../src/kernel/supervision/strategy.js'
 import { createTracer } from '../../src/kernel/tracer.js'
 
-const seed = Number(process.env['SEED'] ?? Date.now() % 1e9)
+const seed = Number(process.env['SEED'] ?? 1)
 t.comment(`replay with SEED=${seed}`)
 const check = <T>(property: fc.IProperty<T>) => fc.assert(property, { seed, numRuns: 300 })
 

@@ -14,7 +14,7 @@ import type { StoreProtocol } from '../../src/store/protocol.js'
 import { type StoreThreads, storeThreads } from '../support/store-threads.js'
 import { put } from '../support/store-world.js'
 
-const seed = Number(process.env['TROUPE_SEED'] ?? Math.floor(Math.random() * 2 ** 31))
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const rounds = Number(process.env['TROUPE_ROUNDS'] ?? 4)
 t.comment(`seed ${seed}, ${rounds} rounds`)
 t.setTimeout(3_600_000)

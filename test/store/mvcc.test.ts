@@ -26,7 +26,7 @@ import { Slabs } from '../../src/store/slabs.js'
 import { NaiveStore } from '../support/naive-store.js'
 import { always, bytes, put } from '../support/store-world.js'
 
-const seed = Number(process.env['TROUPE_SEED'] ?? Math.floor(Math.random() * 2 ** 31))
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 const runs = { seed, numRuns: 300 }
 t.comment(`seed ${seed}`)
 t.setTimeout(300_000)

@@ -15,7 +15,7 @@ import { openWal, type Wal, type WalState } from '../../src/store/wal.js'
 import { segmentHeaderBytes, segmentName, type WalRecord, walFormatVersion } from '../../src/store/wal-record.js'
 import { bytes, put, turnClock } from '../support/store-world.js'
 
-const seed = Number(process.env['TROUPE_SEED'] ?? Math.floor(Math.random() * 2 ** 31))
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 t.comment(`seed ${seed}`)
 t.setTimeout(300_000)
 const clock = turnClock

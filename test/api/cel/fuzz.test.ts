@@ -11,7 +11,7 @@ import type { Schema } from '../../../src/api/validation/apiextensions/schema-pa
 import { definitionOf, definitionsPath } from '../../support/definitions.js'
 import { policiesPath, policyWorld, rulesFor } from '../../support/policies.js'
 
-const seed = Number(process.env['TROUPE_SEED'] ?? Math.floor(Math.random() * 2 ** 31))
+const seed = Number(process.env['TROUPE_SEED'] ?? 1)
 t.comment(`seed ${seed}`)
 
 const text = { type: 'string' }

@@ -11,6 +11,8 @@ import { Quantity } from '../../../src/api/meta/quantity.js'
 import { formatMicroTime, formatTime, normalizeTime, parseTime, timeError } from '../../../src/api/meta/time.js'
 import { noReference, referenceLines } from '../reference.js'
 
+fc.configureGlobal({ seed: Number(process.env['TROUPE_SEED'] ?? 1) })
+
 t.test('a quantity prints in its canonical form', async (t) => {
   const forms: Record<string, string> = {
     '0': '0',

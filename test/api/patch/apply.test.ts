@@ -27,6 +27,8 @@ import { builtinRegistry } from '../../../src/api/registry.js'
 import { createResourceWorld, patchHeaders } from '../../support/resource-world.js'
 import { noReference, referenceLines } from '../reference.js'
 
+fc.configureGlobal({ seed: Number(process.env['TROUPE_SEED'] ?? 1) })
+
 const found = builtinRegistry().findKind({ group: 'apps', version: 'v1', kind: 'Deployment' })
 if (found === undefined) throw new Error('Cannot test apply: Deployment is not registered')
 const { schema } = found

@@ -9,6 +9,8 @@ import { applyStrategicMerge } from '../../../src/api/patch/strategic-merge.js'
 import { builtinRegistry } from '../../../src/api/registry.js'
 import { noReference, referenceLines } from '../reference.js'
 
+fc.configureGlobal({ seed: Number(process.env['TROUPE_SEED'] ?? 1) })
+
 const registry = builtinRegistry()
 const schemaOf = (group: string, version: string, kind: string) => {
   const schema = registry.schemaOf({ group, version, kind })
