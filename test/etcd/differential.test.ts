@@ -179,15 +179,9 @@ t.test('every answer is that of etcd', { skip: noTool('etcd') }, async (t) => {
     if (differences > 0) return
     await Promise.all(
       watched.map(async ({ stream, events }) => {
-        const changes = new Set<string>()
         for (let last = 0; last < revision; ) {
           const response = await stream.next()
-          for (const event of response.events) {
-            // The previous value differs for a key that one revision writes twice: docs/reference/etcd.md.
-            const change = `${event.kv?.mod_revision} ${event.kv?.key}`
-            events.push(JSON.stringify(plain(changes.has(change) ? { type: event.type, kv: event.kv } : event)))
-            changes.add(change)
-          }
+          for (const event of response.events) events.push(JSON.stringify(plain(event)))
           last = response.events.at(-1)?.kv?.mod_revision ?? last
         }
         stream.close()
