@@ -1,7 +1,7 @@
 /**
  * The data directory: who may use it, what lies where, and how a kubeconfig is written.
  *
- *   lock            pid and start time of the process that uses it
+ *   lock            held by the process that uses it (directory-lock.ts)
  *   pki/*.pem       keys and certificates, 0600
  *   front-proxy/    by what extension servers know the API server
  *   kubeconfig      for the administrator, 0600
@@ -11,12 +11,12 @@
  *   version         format of all this: 1
  */
 
-import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
-import { isAlive, startOf } from './process-identity.js'
+import { type DirectoryLock, isLockFile, lockDirectory } from './directory-lock.js'
 import { markPermanent, markTemporary, sweepTemporaryDirs } from './temporary-dirs.js'
 
 export interface DataDir {
@@ -40,13 +40,15 @@ const formatVersion = '1'
 export async function openDataDir(path: string | undefined): Promise<DataDir> {
   const ephemeral = path === undefined
   const dir = ephemeral ? await mkdtemp(join(tmpdir(), 'troupe-')) : resolve(path)
+  let lock: DirectoryLock | undefined
   try {
     await makeDirectory(dir)
     await checkContents(dir)
-    await lock(dir)
+    lock = await lockDirectory(dir)
     await writeWhole(join(dir, 'version'), `${formatVersion}\n`)
     await (ephemeral ? markTemporary(dir) : markPermanent(dir))
   } catch (error) {
+    lock?.release()
     if (error instanceof CodedError) throw error
     throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dir}": ${messageOf(error)}`, {
       cause: error,
@@ -70,8 +72,11 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
     writeState: (state) => writeWhole(statePath, `${JSON.stringify(state)}\n`),
     async release() {
       await sweeping
-      if (ephemeral) await removeTree(dir)
-      else await unlink(join(dir, 'lock')).catch(() => {})
+      try {
+        if (ephemeral) await removeTree(dir)
+      } finally {
+        lock.release()
+      }
     },
   }
 }
@@ -91,7 +96,7 @@ export async function makeDirectory(dir: string): Promise<void> {
 }
 
 async function checkContents(dir: string): Promise<void> {
-  const names = (await readdir(dir)).filter((name) => name !== 'lock')
+  const names = (await readdir(dir)).filter((name) => !isLockFile(dir, name))
   if (names.length === 0) return
   const version = await readFile(join(dir, 'version'), 'utf8').catch(() => undefined)
   // A start that was cut short before its first fact was written leaves nothing but empty folders or the lock.
@@ -107,44 +112,6 @@ async function checkContents(dir: string): Promise<void> {
         details: { path: dir },
       },
     )
-}
-
-/** One cluster of this process may not take another's directory either, though both have one pid. */
-const lockedHere = new Set<string>()
-
-async function lock(dir: string): Promise<void> {
-  const path = join(dir, 'lock')
-  const inUse = (pid: number) =>
-    new CodedError('DataDirInUse', `Cannot use the data directory "${dir}": a cluster of process ${pid} is using it`, {
-      details: { path: dir, pid },
-    })
-  for (let attempt = 0; attempt < 3; attempt++) {
-    try {
-      const file = await open(path, 'wx', 0o600)
-      await file.writeFile(`${process.pid} ${startOf(process.pid)}\n`)
-      await file.close()
-      lockedHere.add(dir)
-      return
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    }
-    const holder = await lockHolder(dir)
-    if (holder !== undefined) throw inUse(holder)
-    // Its owner is gone. Whoever renames it first may try again; the others find the next lock or none.
-    await rename(path, `${path}.${process.pid}.stale`).catch(() => {})
-    await unlink(`${path}.${process.pid}.stale`).catch(() => {})
-  }
-  throw inUse(Number((await readFile(path, 'utf8')).split(' ')[0]))
-}
-
-/** Whether a running process of this machine is using the directory. */
-export async function isLocked(dir: string): Promise<boolean> {
-  return (await lockHolder(dir)) !== undefined
-}
-
-async function lockHolder(dir: string): Promise<number | undefined> {
-  const [pid = '', start = ''] = (await readFile(join(dir, 'lock'), 'utf8').catch(() => '')).trim().split(' ')
-  return pid !== '' && isAlive(Number(pid), start) ? Number(pid) : undefined
 }
 
 /** Writes a file so that readers see the old or the new whole of it, 0600. */

@@ -1,21 +1,31 @@
-/** Identifies a process by pid and start time, because pids are reused. */
-import { readFileSync } from 'node:fs'
+/** Identifies a process. A pid alone does not: pids are reused, and each PID namespace and each boot has its own. */
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+
+function orEmpty(read: () => string): string {
+  try {
+    return read()
+  } catch {
+    return ''
+  }
+}
+
+const readProc = (path: string): string => orEmpty(() => readFileSync(`/proc/${path}`, 'utf8'))
 
 /** The fields of /proc/PID/stat from the third on. The second is the command name, which may contain anything. */
 function statOf(pid: number): string[] {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  } catch {
-    return []
-  }
+  const stat = readProc(`${pid}/stat`)
+  return stat === '' ? [] : stat.slice(stat.lastIndexOf(')') + 2).split(' ')
 }
 
 /** Clock ticks between boot and the start of the process, or '' where that is unknown. */
 export const startOf = (pid: number): string => statOf(pid)[19] ?? ''
 
-/** False only if the process has certainly ended. */
+/** The boot and the PID namespace in which this process's pids are valid, as one word. It is '' where that is unknown. */
+export const pidScope = (): string => readProc('sys/kernel/random/boot_id').trim() + orEmpty(() => readlinkSync('/proc/self/ns/pid'))
+
+/** False only if the process has certainly ended. The pid must be from this scope. */
 export function isAlive(pid: number, start: string): boolean {
+  if (!(pid > 0)) return false
   try {
     process.kill(pid, 0)
   } catch (error) {
@@ -25,4 +35,12 @@ export function isAlive(pid: number, start: string): boolean {
   // In a container without an init process, a killed orphan stays a zombie.
   if (state === 'Z' && threads === '1') return false
   return start === '' || started === undefined || started === start
+}
+
+/** Whether a process with this start time has this pid in a PID namespace below ours, as in a container of this host. */
+export function isAliveInContainer(pid: number, start: string): boolean {
+  if (start === '' || pidScope() === '') return false
+  const innermostPid = (outer: number) => Number(/^NSpid:.*\s(\d+)$/m.exec(readProc(`${outer}/status`))?.[1])
+  const visible = readdirSync('/proc').map(Number).filter(Number.isInteger)
+  return visible.some((outer) => startOf(outer) === start && innermostPid(outer) === pid && isAlive(outer, start))
 }

@@ -3,6 +3,7 @@ import { lstat, readdir, readFile, readlink, realpath, rm, writeFile } from 'nod
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
+import { isLocked } from './directory-lock.js'
 import { isAlive, startOf } from './process-identity.js'
 
 const markerName = 'temporary.json'
@@ -37,7 +38,7 @@ async function removeIfAbandoned(dir: string): Promise<void> {
   if (!stat.isDirectory() || stat.uid !== (process.getuid?.() ?? stat.uid)) return
   const { path, scope, pid, start } = JSON.parse(await readFile(join(dir, markerName), 'utf8')) as Marker
   if (path !== (await realpath(dir)) || scope !== (await pidScope())) return
-  if (!Number.isInteger(pid) || isAlive(pid, start) || (await hasMounts(path))) return
+  if (!Number.isInteger(pid) || isAlive(pid, start) || (await isLocked(dir)) || (await hasMounts(path))) return
   // The marker goes last, so that the next sweep finishes an interrupted one.
   for (const name of await readdir(dir)) if (name !== markerName) await removeTree(join(dir, name))
   await removeTree(dir)
