@@ -41,6 +41,17 @@ export function codeOf(error: unknown): string | undefined {
   return error instanceof CodedError ? error.code : undefined
 }
 
+/** The innermost `cause` of an error, or the error itself. */
+export function rootCauseOf(error: unknown): unknown {
+  const seen = new Set<unknown>()
+  let root = error
+  while (root instanceof Error && root.cause instanceof Error && !seen.has(root)) {
+    seen.add(root)
+    root = root.cause
+  }
+  return root
+}
+
 /** The message of anything thrown. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)

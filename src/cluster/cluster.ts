@@ -78,6 +78,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
       return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state
     },
     actors: () => describeActors(supervisor),
+    crashes: () => started.journal.crashes.list(),
     kill: (name) => killActor(supervisor, name, () => started.traces.mark('fault', name, 'killed by request')),
     async restart(name) {
       if (lifecycle.state === 'stopped') throw new CodedError('NotRunning', `Cannot restart "${name}": the cluster is stopped`)

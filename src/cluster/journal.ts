@@ -3,6 +3,7 @@ import type { LogRecord } from '../base/log.js'
 import { matchesGlob } from '../kernel/faults.js'
 import type { HostEvent } from '../kernel/host-insight.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
+import { Crashes } from './crashes.js'
 import { createEventStream } from './event-stream.js'
 
 export interface JournalEntry extends LogRecord {
@@ -29,6 +30,7 @@ export interface JournalQuery {
 const entriesMax = 5_000
 
 export class Journal {
+  readonly crashes = new Crashes()
   readonly #kept: Record<JournalEntry['kind'], { order: number; entry: JournalEntry }[]> = { log: [], event: [] }
   readonly #live = createEventStream<JournalEntry>()
   #count = 0
@@ -37,7 +39,9 @@ export class Journal {
     this.#add({ kind: 'log', ...record })
   }
 
-  event({ at, name, type, ...rest }: SupervisionEvent | HostEvent): void {
+  event(event: SupervisionEvent | HostEvent): void {
+    if (event.type === 'ended') this.crashes.observe(event)
+    const { at, name, type, ...rest } = event
     const { reason, ...fields } = rest as Partial<SupervisionEvent>
     const isFailure = reason ? reason.type !== 'shutdown' : type === 'deadlock' || type === 'poisoned'
     const message = reason ? `${type} (${reason.type}: ${reason.message})` : type

@@ -132,18 +132,23 @@ export class Lifecycle {
     const finished = new AbortController()
     const replicas = replicaNames(this.#settings.replicas)
     if (!externalEtcd) void watchForLoss({ supervisor, replicas, directory }, this.#clock, AbortSignal.any([signal, finished.signal]), fail)
-    const parts = [Promise.race([supervisor.start(), aborted(signal)]), this.#startRuntime(prepared), this.#untilReady(actors, signal)]
+    const parts = [
+      Promise.race([supervisor.start(), aborted(signal)]),
+      this.#startRuntime(prepared, actors),
+      this.#untilReady(actors, signal),
+    ]
     // Every part must settle even after a failure, so that stop() knows all that was started.
     await Promise.all(parts.map((part) => part.catch(fail)))
     finished.abort()
     signal.throwIfAborted()
   }
 
-  async #startRuntime({ surroundings, runId: cluster }: Prepared): Promise<void> {
+  async #startRuntime({ surroundings, runId: cluster }: Prepared, { journal }: ActorSystem): Promise<void> {
     const { directory: dataDir, runtimeSocket: socket } = surroundings
     if (socket === '') return
     const network = podNetworkConfig(this.#settings, surroundings)
-    this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, onLog: this.#options.onLog })
+    const onCrash = journal.crashes.add.bind(journal.crashes)
+    this.#runtime = await startRuntime(this.#runtimeChoice, { dataDir, cluster, socket, network, onLog: this.#options.onLog, onCrash })
   }
 
   #startTimeoutMs(): number {

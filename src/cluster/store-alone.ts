@@ -11,6 +11,7 @@ import { createSupervisor, type SupervisionEvent, type Supervisor } from '../ker
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
+import { type ActorCrash, Crashes } from './crashes.js'
 import { checkOptions } from './drivers/check-options.js'
 import { type DataDir, openDataDir } from './drivers/data-dir.js'
 import { openEtcd } from './drivers/etcd.js'
@@ -34,6 +35,8 @@ export interface Store extends AsyncDisposable {
   readonly dataDir: string
   /** Kills a replica, as a crash would; its supervisor starts it again. Throws 'NoSuchActor'. Resolves when it is dead. */
   kill(name: string): Promise<void>
+  /** As Cluster.crashes(). */
+  crashes(): ActorCrash[]
   /** Stops the store and removes its data directory if that is temporary. Idempotent. */
   stop(): Promise<void>
 }
@@ -91,7 +94,10 @@ class StoreRun {
     const tree = storeTree(settings, { directory: dataDir.path, etcd: opening.listening, store: await storeOf(dataDir) })
     const clock = createSystemClock()
     let lastWords = ''
-    const onEvent = ({ type, reason }: SupervisionEvent): void => {
+    const crashes = new Crashes()
+    const onEvent = (event: SupervisionEvent): void => {
+      const { type, reason } = event
+      crashes.observe(event)
       if (type === 'ended' && reason?.type === 'crashed') lastWords = `; a replica has crashed: ${reason.message}`
     }
     const supervisor = createSupervisor(tree, { host, clock, random: createRandom(`${seed}/supervisor`), onEvent })
@@ -113,6 +119,7 @@ class StoreRun {
       etcd: opening.access,
       dataDir: dataDir.path,
       kill: (replica) => this.#kill(replica),
+      crashes: () => crashes.list(),
       stop: () => this.stop(),
       [Symbol.asyncDispose]: () => this.stop(),
     }

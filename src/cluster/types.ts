@@ -5,6 +5,7 @@ import type { HostEvent } from '../kernel/host-insight.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import type { ActorInfo } from './actor-info.js'
 import type { ClusterChaos } from './chaos.js'
+import type { ActorCrash } from './crashes.js'
 import type { JournalEntry, JournalQuery } from './journal.js'
 import type { EtcdAccess } from './pki.js'
 import type { ClusterRuntime } from './runtime-preference.js'
@@ -42,6 +43,8 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly etcd?: EtcdAccess
   /** Lists the actors with their state, restarts and resource use. */
   actors(): Promise<ActorInfo[]>
+  /** The last 100 crashes that no kill or injected fault caused, oldest first. A healthy cluster has none. Also works after stop(). */
+  crashes(): ActorCrash[]
   /** Kills an actor and resolves when it is dead, or with false if it was not running. Its supervisor restarts it. Throws 'NoSuchActor'. */
   kill(name: string): Promise<boolean>
   /** Restarts an actor now, even a stopped or degraded one, and resolves when it is ready. Throws 'NoSuchActor'. */

@@ -45,8 +45,10 @@ export interface ExitReason {
   readonly type: 'shutdown' | 'killed' | 'crashed' | 'hung' | 'out-of-memory'
   readonly message: string
   readonly code?: string
-  /** The stack trace of a crash on a thread. */
+  /** On threads: the stack trace of a crash, or of an error thrown while it stopped. */
   readonly stack?: string | undefined
+  /** On threads: an injected hang, full heap or disk fault caused it. */
+  readonly injected?: boolean
   /** The last message events before a crash. */
   readonly trace?: readonly TraceEvent[]
   /** The message it ended of, when that is known; see poison.ts. */

@@ -1,11 +1,14 @@
 /** The hooks behind one useCluster() call. */
+import { describeCrashes } from '../base/crash-report.js'
 import { CodedError } from '../base/errors.js'
-import type { Checkpoint, Cluster, ClusterOptions } from '../index.js'
+import type { ActorCrash, Checkpoint, Cluster, ClusterOptions } from '../index.js'
 import type { WorkerClusters } from './worker-clusters.js'
 
 export interface UseClusterOptions extends ClusterOptions {
   /** Whether each test's changes are undone after it. Default true. Concurrent tests need false. */
   readonly reset?: boolean
+  /** Whether an actor's crash that no kill or fault caused fails the test. Default true. With false, it is a process warning. */
+  readonly failOnCrash?: boolean
 }
 
 export interface Suite {
@@ -19,10 +22,21 @@ export interface Suite {
   afterAll(): Promise<void>
 }
 
-export function createSuite({ reset = true, ...options }: UseClusterOptions, clusters: WorkerClusters, keep: boolean): Suite {
-  if (typeof reset !== 'boolean') throw new CodedError('InvalidOption', 'Cannot use a cluster: reset must be true or false')
+export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, keep: boolean): Suite {
+  const { reset = true, failOnCrash = true, ...options } = given
+  for (const [name, value] of Object.entries({ reset, failOnCrash }))
+    if (typeof value !== 'boolean') throw new CodedError('InvalidOption', `Cannot use a cluster: ${name} must be true or false`)
   let cluster: Cluster | undefined
   let checkpoint: Checkpoint | undefined
+  const reported = new WeakSet<ActorCrash>()
+  const reportCrashes = (): void => {
+    const crashes = cluster?.crashes().filter((crash) => !reported.has(crash)) ?? []
+    if (crashes.length === 0) return
+    for (const crash of crashes) reported.add(crash)
+    const error = new CodedError('ActorCrashed', describeCrashes(crashes), { details: { crashes } })
+    if (failOnCrash) throw error
+    process.emitWarning(error.message, { code: error.code })
+  }
   const get = (_: Cluster, member: string | symbol): unknown => {
     if (cluster || typeof member === 'symbol' || member === 'then') return cluster?.[member as keyof Cluster]
     throw new CodedError(
@@ -41,10 +55,15 @@ export function createSuite({ reset = true, ...options }: UseClusterOptions, clu
       if (reset) checkpoint = await cluster?.checkpoint()
     },
     async afterEach() {
-      if (checkpoint) await cluster?.reset(checkpoint)
+      try {
+        if (checkpoint) await cluster?.reset(checkpoint)
+      } finally {
+        reportCrashes()
+      }
     },
     async afterAll() {
       if (cluster) await clusters.release(cluster, keep)
+      reportCrashes()
     },
   }
 }

@@ -22,7 +22,7 @@ export class WorkerClusters {
     return cluster
   }
 
-  /** Resets the cluster and keeps it, if `keep` and it is healthy. Otherwise stops it. */
+  /** Resets the cluster and keeps it, if `keep` and it is healthy and has had no crash. Otherwise stops it. */
   async release(cluster: Cluster, keep: boolean): Promise<void> {
     const key = this.#inUse.get(cluster)
     this.#inUse.delete(cluster)
@@ -33,6 +33,7 @@ export class WorkerClusters {
       // The next file gets a new cluster.
       return cluster.stop()
     }
+    if (cluster.crashes().length > 0) return cluster.stop()
     await this.stopIdle()
     this.#idle = { cluster, key }
   }

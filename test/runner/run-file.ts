@@ -1,8 +1,12 @@
 /** Runs one test file and collects its TAP results. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { join } from 'node:path'
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
 import { Parser } from 'tap-parser'
+import { describeCrashes } from '../../src/base/crash-report.js'
+import { unexpectedInLog } from '../support/crashes.js'
 
 export interface FileResult {
   readonly file: string
@@ -29,10 +33,20 @@ function describeFailure({ fullname, diag }): string {
     .trimEnd()
 }
 
+/** Some tests run clusters as another user, who must be able to append to it. */
+function createCrashLog(): string {
+  const path = join(mkdtempSync(join(tmpdir(), 'crash-log-')), 'crashes.jsonl')
+  writeFileSync(path, '')
+  chmodSync(path, 0o622)
+  chmodSync(dirname(path), 0o711)
+  return path
+}
+
 export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
+  const crashLog = createCrashLog()
   const child = spawn(process.execPath, ['--enable-source-maps', join(root, `${file}.test.js`)], {
-    env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, TAP: '1' },
+    env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, TAP: '1', TROUPE_CRASH_LOG: crashLog },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: (timeoutSeconds + 60) * 1000,
     killSignal: 'SIGKILL',
@@ -58,6 +72,9 @@ export async function runFile(root: string, file: string): Promise<FileResult> {
   const [{ ok }] = await completed
   if (result.failures.length === 0 && (code !== 0 || !ok))
     result.failures.push(`ended early with ${signal ?? `exit code ${code}`}\n${stderr}`)
+  const crashes = describeCrashes(unexpectedInLog(readFileSync(crashLog, 'utf8')))
+  rmSync(dirname(crashLog), { recursive: true })
+  if (crashes) result.failures.push(crashes)
   if (result.passed + result.failures.length + result.skips.length === 0) result.failures.push('the file made no assertion')
   return { ...result, seconds: Math.round((performance.now() - startedAt) / 1000) }
 }

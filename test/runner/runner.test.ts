@@ -34,6 +34,21 @@ t.test('a file that does not exit is reported with its open handles', async (t) 
   t.match((await runFile(root, 'leaking')).failures.join('\n'), /timeout![\s\S]*open handle: {"type":"Server"/)
 })
 
+t.test('a file fails when a cluster logs a crash that the file did not declare', async (t) => {
+  const logging = (
+    ...lines
+  ) => `require('node:fs').appendFileSync(process.env.TROUPE_CRASH_LOG, ${JSON.stringify(lines.map((line) => `${JSON.stringify(line)}\n`).join(''))})
+    ${printing('ok 1\n1..1')}`
+  const crash = { actor: 'dns', type: 'crashed', message: 'boom' }
+  const root = t.testdir({
+    'package.json': '{}',
+    'undeclared.test.js': logging({ expected: '^scheduler' }, crash),
+    'declared.test.js': logging({ expected: '^dns crashed' }, crash),
+  })
+  t.match((await runFile(root, 'undeclared')).failures, [/dns crashed: boom/])
+  t.strictSame((await runFile(root, 'declared')).failures, [])
+})
+
 t.test('every file is in exactly one tier', async (t) => {
   const select = (tier, ...prefixes) => selectFiles(join(import.meta.dirname, '..'), tier, prefixes)
   t.strictSame([...select('quick'), ...select('full')].sort(), select('quick', ''))

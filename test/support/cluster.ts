@@ -1,16 +1,22 @@
 /** A whole cluster for a test, HTTPS to it as its administrator or as anybody, and conditions waited for. */
 import { Agent, type RequestOptions, request } from 'node:https'
 import { setTimeout as pause } from 'node:timers/promises'
+import { describeCrashes } from '../../src/base/crash-report.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../src/index.js'
+import { unexpectedCrashes } from './crashes.js'
 
 interface Teardown {
   teardown(end: () => Promise<unknown>): void
 }
 
-/** A cluster that lives as long as the test does. */
+/** A cluster that lives as long as the test does. A crash that the test did not cause fails it. */
 export async function startCluster(t: Teardown, options: ClusterOptions = {}): Promise<Cluster> {
   const cluster = await createCluster(options)
-  t.teardown(() => cluster.stop())
+  t.teardown(async () => {
+    await cluster.stop()
+    const state = describeCrashes(unexpectedCrashes(cluster.crashes()))
+    if (state) throw Object.assign(new Error('An actor crashed'), { state })
+  })
   return cluster
 }
 

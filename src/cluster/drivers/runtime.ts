@@ -59,11 +59,12 @@ export interface RuntimeStart {
   readonly socket: string
   readonly network: PodNetworkConfig
   readonly onLog: ClusterOptions['onLog']
+  readonly onCrash: NonNullable<ServerProcess['onCrash']>
 }
 
 export async function startRuntime(
   { setup }: RuntimeChoice,
-  { dataDir, cluster, socket, network, onLog }: RuntimeStart,
+  { dataDir, cluster, socket, network, onLog, onCrash }: RuntimeStart,
 ): Promise<RuntimeServer> {
   const onEvent: ServerProcess['onEvent'] = ({ type, detail }) => {
     if (type === 'died' && !detail.startsWith('exit code 0'))
@@ -75,7 +76,7 @@ export async function startRuntime(
         fields: { detail },
       })
   }
-  const common = { socket, directory: join(dataDir, 'runtime'), onEvent }
+  const common = { socket, directory: join(dataDir, 'runtime'), onEvent, onCrash }
   // Containers of the process runtime see the machine's files, but must not see the cluster's keys.
   if (!setup) return startRuntimeServer({ ...common, cluster, hidden: [dataDir] })
   const { startOciServer } = await import('../../node/runtime/drivers/oci/launch.js')

@@ -1,9 +1,11 @@
 /** Text that explains why a wait or a test failed. A part that cannot be read is reported in its place, so it never hides the failure. */
 import { exactJson } from '../../api/codec/exact-json.js'
 import type { Event, Pod } from '../../api/types/core-v1.js'
+import { describeCrashes } from '../../base/crash-report.js'
 import { messageOf } from '../../base/errors.js'
 import { deployments, events, nodes, pods } from '../../client/resources.js'
 import type { ActorInfo } from '../actor-info.js'
+import type { ActorCrash } from '../crashes.js'
 import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 import { listAll } from './list-watch.js'
@@ -42,7 +44,11 @@ export function describeObject(connection: Connection, { metadata, spec, status 
   })
 }
 
-export async function describeCluster(connection: Connection, actors: () => Promise<ActorInfo[]>): Promise<string> {
+export async function describeCluster(
+  connection: Connection,
+  actors: () => Promise<ActorInfo[]>,
+  crashes: readonly ActorCrash[],
+): Promise<string> {
   const unready = async (signal: AbortSignal) =>
     (await listAll(connection, pods, { signal })).items.filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
   const text = await sections(connection, {
@@ -62,7 +68,7 @@ export async function describeCluster(connection: Connection, actors: () => Prom
     Logs: async (signal) => logLines(connection, await unready(signal), signal),
     'Recent events': async (signal) => eventLines((await listAll(connection, events, { signal })).items),
   })
-  return text || 'All actors, nodes and pods are healthy, and there are no events.'
+  return [describeCrashes(crashes), text].filter(Boolean).join('\n') || 'All actors, nodes and pods are healthy, and there are no events.'
 }
 
 export const isReady = ({ status }: Unstructured): boolean =>

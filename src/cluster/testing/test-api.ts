@@ -73,6 +73,6 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
         ),
     },
     webhooks: createWebhooks(connection, cluster.surroundings, apply),
-    diagnostics: () => describeCluster(connection, () => describeActors(supervisor)),
+    diagnostics: () => describeCluster(connection, () => describeActors(supervisor), cluster.journal.crashes.list()),
   }
 }

@@ -39,7 +39,7 @@ export interface TestApi {
   /** A kubeconfig, as text, that authenticates as a user or ServiceAccount. It grants no permissions. */
   kubeconfigFor(identity: Identity, options?: CallOptions): Promise<string>
   readonly webhooks: ClusterWebhooks
-  /** A report of unhealthy actors, nodes and pods, with log tails and recent events. */
+  /** A report of crashes, unhealthy actors, nodes and pods, with log tails and recent events. */
   diagnostics(): Promise<string>
 }
 

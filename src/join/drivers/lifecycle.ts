@@ -169,7 +169,8 @@ export class NodeLifecycle {
     const { runtimeSocketOf } = await import('../../cluster/surroundings.js')
     const cluster = `troupe-node-${randomBytes(4).toString('hex')}`
     const socket = runtimeSocketOf(dataDir, cluster)
-    const server = await startRuntimeServer({ socket, cluster, directory: join(dataDir, 'runtime'), hidden: [dataDir] })
+    const onCrash = this.journal.crashes.add.bind(this.journal.crashes)
+    const server = await startRuntimeServer({ socket, cluster, directory: join(dataDir, 'runtime'), hidden: [dataDir], onCrash })
     this.#cleanups.push(() => server.stop())
     return socket
   }

@@ -6,7 +6,7 @@
 import { setMaxListeners } from 'node:events'
 import { threadId, workerData } from 'node:worker_threads'
 import { assert } from '../../base/assert.js'
-import { CodedError, messageOf, toWire } from '../../base/errors.js'
+import { CodedError, messageOf, rootCauseOf, toWire } from '../../base/errors.js'
 import { createRandom } from '../../base/random.js'
 import { type RunningActor, startActor } from '../actor.js'
 import type { Behaviour } from '../behaviour.js'
@@ -53,8 +53,10 @@ async function playActor<P extends Protocol, Config, Ports>(
   const failed = (error: unknown, culprit?: Culprit) => {
     if (hasLeft) return
     traces.flush()
-    const stack = error instanceof Error ? error.stack : undefined
-    post({ type: 'failed', error: toWire(error), stack, trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
+    const root = rootCauseOf(error)
+    const stack = root instanceof Error ? root.stack : undefined
+    const isCodedError = root instanceof CodedError
+    post({ type: 'failed', error: toWire(error), stack, isCodedError, trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
     leave(1)
   }
   const stopBeat = beat(start.heartbeat, start.heartbeatPeriodMs)

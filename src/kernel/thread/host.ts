@@ -24,6 +24,7 @@ import type { ReportedWait } from '../wait-graph.js'
 import { type ControlClient, connectControl } from './control.js'
 import { type HostDirectory, joinAsGuest, type Member } from './guest.js'
 import { HeapLimits } from './heap-limits.js'
+import { InjectedExits, type InjectionTarget } from './injected-exits.js'
 import { createLauncher, type Launcher } from './launcher.js'
 import type { FromThread, ThreadStart, ToThread } from './messages.js'
 import { createSystemClock } from './platform.js'
@@ -80,6 +81,7 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
   const launcher = createLauncher()
   const vessels = createVessels(options)
   const heaps = new HeapLimits(options.heapMiBDefault, options.heapMiBMax)
+  const injectedExits = new InjectedExits()
   const oversight = createOversight(options.oversight ?? {}, {
     clock: createSystemClock({ unref: true }),
     park: (name, parked) => members.get(name)?.post({ type: 'park', parked }),
@@ -134,6 +136,7 @@ export function createThreadHost(options: ThreadHostOptions): ThreadHost {
       const { address, slot } = register(spec.role, spec.name)
       const thread = new Thread({ ...spec, heapMiB: heaps.of(spec) }, address, slot, {
         heaps,
+        injectedExits,
         options,
         watchdog,
         launcher,
@@ -196,6 +199,7 @@ interface Surroundings {
   readonly launcher: Launcher
   readonly vessels: Vessels
   readonly heaps: HeapLimits
+  readonly injectedExits: InjectedExits
   readonly faults: FaultTable
   readonly oversight: Oversight
   readonly intake: TraceIntake
@@ -235,8 +239,7 @@ class Thread implements Incarnation, Member {
   #resolveGone: () => void = () => {}
   #isOver = false
   #isClosed = false
-  /** A fault fills its heap, which shows nothing about how much it needs. */
-  #hasHeapFault = false
+  #failedWithCodedError = false
   #loaded: () => void = () => {}
   #stopping: Promise<ExitReason> | undefined
   /** Timers that terminate the thread unless it ends itself first, by their limit. */
@@ -264,6 +267,7 @@ class Thread implements Incarnation, Member {
       poison: around.oversight.brief(address.name),
       ...(around.intake.order ? { recording: around.intake.order } : {}),
     }
+    for (const fault of start.faults) around.injectedExits.record(this.#target, fault)
     around.intake.life(address, 'started')
     this.#port = host.port1
     this.#port.on('message', (message: FromThread) => this.#receive(message))
@@ -274,7 +278,8 @@ class Thread implements Incarnation, Member {
     this.exit = new Promise((resolve) => {
       this.#resolveExit = resolve
     })
-    void this.exit.then(({ type }) => type === 'out-of-memory' && !this.#hasHeapFault && around.heaps.exhausted(spec))
+    // A heap that a fault has filled shows nothing about how much the actor needs.
+    void this.exit.then(({ type, injected }) => type === 'out-of-memory' && !injected && around.heaps.exhausted(spec))
     this.gone = new Promise((resolve) => {
       this.#resolveGone = resolve
     })
@@ -328,6 +333,7 @@ class Thread implements Incarnation, Member {
       case 'failed': {
         const { code, message: text } = message.error
         const { culprit, stack } = message
+        this.#failedWithCodedError = message.isCodedError
         return this.#decide({ type: 'crashed', message: text, code, stack, trace: message.trace, ...(culprit ? { culprit } : {}) })
       }
       case 'dead':
@@ -386,7 +392,8 @@ class Thread implements Incarnation, Member {
     const decided = this.#reason as ExitReason
     const blameless = decided.type === 'shutdown' || decided.type === 'killed'
     const culprit = decided.culprit ?? (blameless ? undefined : readInHand(this.#signs))
-    const reason = culprit ? { ...decided, culprit } : decided
+    const injected = this.#around.injectedExits.explains(this.#target, decided, this.#failedWithCodedError)
+    const reason = { ...decided, ...(culprit ? { culprit } : {}), ...(injected ? { injected } : {}) }
     this.#around.oversight.ended(this.address, reason)
     this.#around.intake.ended(this.address, reason)
     this.#around.directory.announce({ type: 'down', address: this.address, reason: reason.message }, this.isLeaf)
@@ -404,7 +411,10 @@ class Thread implements Incarnation, Member {
     const timer = this.deadline(timeoutMs, () => this.kill('killed', `did not stop within ${timeoutMs} ms`))
     this.#control.stop().catch((error) => {
       // The thread's exit always comes first: comlink has no more to say than that. Anything else is a failing terminate.
-      if (!(error instanceof CodedError)) this.kill('killed', `terminate failed: ${messageOf(error)}`)
+      if (error instanceof CodedError) return
+      const message = `terminate failed: ${messageOf(error)}`
+      this.#decide({ type: 'killed', message, stack: error?.stack ?? message })
+      this.kill('killed', message)
     })
     const reason = await this.exit
     timer.cancel()
@@ -438,13 +448,17 @@ class Thread implements Incarnation, Member {
     if (!this.isReady) vessel.cancel?.()
   }
 
+  get #target(): InjectionTarget {
+    return { name: this.address.name, incarnation: this, worker: this.#vessel?.worker }
+  }
+
   deadline(ms: number, run: () => void): Timer {
     return afterThreadTime(ms, () => this.#vessel && readVitalSigns(this.#signs).threadId, run)
   }
 
   async fault(spec: FaultSpec) {
     this.#around.intake.fault(this.address, `${spec.layer} ${spec.type} (${spec.id})`)
-    if (spec.type === 'out-of-memory') this.#hasHeapFault = true
+    this.#around.injectedExits.record(this.#target, spec)
     const expectHang = (): void => {
       if (spec.layer === 'actor' && spec.type === 'hang') this.#around.watchdog.expectHang(this, spec.forMs ?? Number.POSITIVE_INFINITY)
     }

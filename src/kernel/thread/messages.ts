@@ -58,6 +58,8 @@ export type FromThread =
       readonly type: 'failed'
       readonly error: WireError
       readonly stack?: string | undefined
+      /** Whether the error's root cause is a CodedError. */
+      readonly isCodedError: boolean
       readonly trace: readonly TraceEvent[]
       readonly culprit?: Culprit
     }

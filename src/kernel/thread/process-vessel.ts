@@ -19,6 +19,8 @@ export interface ProcessStart {
 
 export type FromProcess = Bridged | { readonly type: 'signs'; readonly signs: Uint8Array }
 
+/** The signals with which the kernel ends a faulty program. */
+const crashSignals = ['SIGSEGV', 'SIGBUS', 'SIGILL', 'SIGFPE', 'SIGTRAP']
 const saidCharsMax = 16_384
 const processEntry = new URL('./process-entry.js', import.meta.url)
 
@@ -55,7 +57,8 @@ export function openProcess(entry: URL, start: ThreadStart, heap: Heap, events: 
         type: /heap/i.test(said) ? 'out-of-memory' : 'crashed',
         message: /FATAL ERROR: (.*)/.exec(said)?.[1] ?? 'it aborted',
       })
-    else if (signal) events.exit(1, { type: 'killed', message: `the process was ended by ${signal}` })
+    else if (signal)
+      events.exit(1, { type: crashSignals.includes(signal) ? 'crashed' : 'killed', message: `the process was ended by ${signal}` })
     else events.exit(code ?? 1)
   }
   child.on('exit', end)

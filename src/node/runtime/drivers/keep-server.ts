@@ -4,6 +4,7 @@
  */
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
+import { constants } from 'node:os'
 import { removeDeadGroups } from './stragglers.js'
 
 export interface ServerProcess {
@@ -15,6 +16,8 @@ export interface ServerProcess {
   cleanUp?(): void
   /** Called on every start and death. */
   readonly onEvent?: (event: { readonly type: 'started' | 'died'; readonly pid: number | undefined; readonly detail: string }) => void
+  /** Called when the server fails by itself: it was neither stopped nor sent a signal to end. */
+  readonly onCrash?: (crash: { readonly actor: string; readonly at: number; readonly type: 'crashed'; readonly message: string }) => void
 }
 
 export interface RuntimeServer {
@@ -28,9 +31,11 @@ export interface RuntimeServer {
 }
 
 const restartDelayMsMax = 5_000
+/** A shell that wraps the server reports these as 128 plus the signal's number. */
+const endSignals = ['SIGKILL', 'SIGTERM', 'SIGINT', 'SIGHUP'] as const
 
 /** Resolves when the server listens; rejects when its first start fails. */
-export async function keepServer({ onEvent, ...options }: ServerProcess): Promise<RuntimeServer> {
+export async function keepServer({ onEvent, onCrash, ...options }: ServerProcess): Promise<RuntimeServer> {
   if (Buffer.byteLength(options.socket) > 107)
     throw new Error(`Cannot listen on "${options.socket}": a unix socket's path is at most 107 bytes`)
   mkdirSync(options.directory, { recursive: true })
@@ -50,7 +55,10 @@ export async function keepServer({ onEvent, ...options }: ServerProcess): Promis
     let errors = ''
     child.stderr?.on('data', (chunk: Buffer) => (errors = (errors + String(chunk)).slice(-4096)))
     child.once('exit', (code, signal) => {
-      onEvent?.({ type: 'died', pid: child?.pid, detail: `${signal ?? `exit code ${code}`}\n${errors}`.trim() })
+      const detail = `${signal ?? `exit code ${code}`}\n${errors}`.trim()
+      onEvent?.({ type: 'died', pid: child?.pid, detail })
+      const wasEnded = endSignals.some((one) => signal === one || code === 128 + constants.signals[one])
+      if (code !== 0 && !wasEnded) onCrash?.({ actor: 'runtime-server', at: Date.now(), type: 'crashed', message: detail })
       child = undefined
       options.cleanUp?.()
       if (stopping) return

@@ -12,7 +12,7 @@ import { removeDeadGroups } from '../stragglers.js'
 import type { OciServerOptions } from './server.js'
 
 /** Resolves when the server listens; rejects when its first start fails. */
-export async function startOciServer(options: OciServerOptions & Pick<ServerProcess, 'onEvent'>): Promise<RuntimeServer> {
+export async function startOciServer(options: OciServerOptions & Pick<ServerProcess, 'onEvent' | 'onCrash'>): Promise<RuntimeServer> {
   const server = await keepServer({ ...options, spawn: () => spawnServer(options) })
   return {
     ...server,

@@ -8,7 +8,7 @@ import type { ServerOptions } from './server.js'
 export type { RuntimeServer }
 
 /** Resolves when the server listens; rejects when its first start fails. */
-export function startRuntimeServer(options: ServerOptions & Pick<ServerProcess, 'onEvent'>): Promise<RuntimeServer> {
+export function startRuntimeServer(options: ServerOptions & Pick<ServerProcess, 'onEvent' | 'onCrash'>): Promise<RuntimeServer> {
   return keepServer({ ...options, spawn: () => spawnServer(options), cleanUp: () => void killMarked(`${options.cluster}/`) })
 }
 

@@ -1,0 +1,31 @@
+/**
+ * A crash that no kill or fault caused fails its test. startCluster() checks its own cluster. For clusters that are started any other
+ * way, in any process, the runner sets TROUPE_CRASH_LOG and checks that file afterwards.
+ */
+import { appendFileSync } from 'node:fs'
+
+const declared: RegExp[] = []
+
+/** Declares crashes that this test file causes on purpose. The pattern is matched against "ACTOR TYPE: MESSAGE". */
+export function expectCrash(pattern: RegExp): void {
+  declared.push(pattern)
+  const log = process.env['TROUPE_CRASH_LOG']
+  if (log) appendFileSync(log, `${JSON.stringify({ expected: pattern.source, flags: pattern.flags })}\n`)
+}
+
+export function unexpectedCrashes(crashes, patterns = declared) {
+  return crashes.filter(({ actor, type, message }) => !patterns.some((pattern) => pattern.test(`${actor} ${type}: ${message}`)))
+}
+
+/** The same for the text of a crash log, which also holds the declarations. */
+export function unexpectedInLog(text: string) {
+  const lines = text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line))
+  const patterns = lines.filter(({ expected }) => expected).map(({ expected, flags }) => new RegExp(expected, flags))
+  return unexpectedCrashes(
+    lines.filter(({ actor }) => actor),
+    patterns,
+  )
+}
