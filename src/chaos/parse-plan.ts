@@ -20,7 +20,7 @@ const notOverADay = { min: 0, max: dayMs }
 export function parsePlanText(text: string): Plan {
   let documents: unknown[]
   try {
-    const parsed = parseYamlDocuments(text)
+    const parsed = parseYamlDocuments(text, 'specification')
     for (const { strict } of parsed) if (strict[0]) throw new CodedError('InvalidPlan', `Cannot read the plan: ${strict[0]}`)
     documents = parsed.map(({ value }) => value)
   } catch (error) {

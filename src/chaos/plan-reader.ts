@@ -10,6 +10,20 @@ export function refusePlan(path: string, problem: string): never {
   throw new CodedError('InvalidPlan', `Invalid plan: ${path || 'the plan'} ${problem}`, { details: { path } })
 }
 
+/** Adds the file's name to an 'InvalidPlan' error of `parse`. */
+export function inPlanFile<T>(file: string, parse: () => T): T {
+  try {
+    return parse()
+  } catch (error) {
+    if (!(error instanceof CodedError) || error.code !== 'InvalidPlan') throw error
+    throw new CodedError(
+      error.code,
+      error.message.replace(/(?=: )/, () => ` "${file}"`),
+      { details: error.details },
+    )
+  }
+}
+
 export interface Bounds {
   readonly min?: number | undefined
   readonly max?: number | undefined
@@ -42,9 +56,13 @@ export class PlanReader {
     return this.#fields[name] !== undefined && this.#fields[name] !== null
   }
 
+  #missing(name: string): never {
+    return refusePlan(this.at(name), this.#fields[name] === null ? 'has no value' : 'is missing')
+  }
+
   #typed<T>(name: string, must: string, read: (value: unknown) => T | undefined, fallback: T | undefined): T {
     const value = this.take(name)
-    if (value === undefined) return fallback === undefined ? refusePlan(this.at(name), 'is missing') : fallback
+    if (value === undefined) return fallback === undefined ? this.#missing(name) : fallback
     const found = read(value)
     return found === undefined ? refusePlan(this.at(name), `is ${show(value)}, but must be ${must}`) : found
   }
@@ -118,7 +136,7 @@ export class PlanReader {
 
   object(name: string): PlanReader {
     const value = this.take(name)
-    if (value === undefined) refusePlan(this.at(name), 'is missing')
+    if (value === undefined) this.#missing(name)
     const child = this.#children.get(name) ?? new PlanReader(value, this.at(name))
     this.#children.set(name, child)
     return child

@@ -3,6 +3,7 @@
 import { CodedError } from '../base/errors.js'
 import { parsePlan } from '../chaos/parse-plan.js'
 import type { Plan } from '../chaos/plan.js'
+import { inPlanFile } from '../chaos/plan-reader.js'
 import { byVariety } from '../sim/directed/variety.js'
 import { isRecord } from './options.js'
 import type { Files } from './ports.js'
@@ -80,7 +81,12 @@ function viewPlans(changes: readonly Change[]): HuntPlan[] {
 
 /** Reads a finding's plan or a chaos plan. Throws 'InvalidPlan' or 'FileUnusable'. */
 export async function readPlan(given: string | object, files: Files): Promise<HuntPlan | Plan> {
-  const document = typeof given === 'string' ? await files.readDocument(given) : given
+  if (typeof given !== 'string') return planOf(given)
+  const document = await files.readDocument(given)
+  return inPlanFile(given, () => planOf(document))
+}
+
+function planOf(document: unknown): HuntPlan | Plan {
   if (!isRecord(document) || document['kind'] !== 'HuntPlan') return parsePlan(document)
   const { kind: _, description = 'Replay', point, ...unknown } = document
   const problem = Object.keys(unknown).length > 0 ? `unknown field "${Object.keys(unknown)[0]}"` : problemOf(point)

@@ -117,7 +117,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   hunt: {
     may: ['base', 'kernel', 'api', 'chaos', 'cluster'],
     faces: ['store', 'apiserver'],
-    also: ['^src/(apiserver/pipeline/router|sim/directed/variety)[.]ts$'],
+    also: ['^src/(apiserver/pipeline/router|sim/directed/variety|client/drivers/user-file)[.]ts$'],
   },
   // Runs beside the supervisor, so it works without the API server. It has its own entry point. ui/ runs in a browser.
   dashboard: {
@@ -165,7 +165,7 @@ export const packages: Readonly<Record<string, string>> = {
   nanoid: '^src/base/ids[.]ts$',
   ws: '^src/http/drivers/[^/]+[.]ts$|^src/dashboard/drivers/',
   re2js: '^src/api/regex[.]ts$',
-  yaml: '^src/api/codec/yaml[.]ts$',
+  yaml: '^src/api/codec/yaml(-syntax|-values)?[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',
   commander: '^src/cli/(main|program/[^/]+)[.]ts$',
   '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',

@@ -40,7 +40,6 @@ t.test('reset heals injected faults', async (t) => {
 t.test('apply takes text, objects, files and folders, in any order', async (t) => {
   const dir = t.testdir({
     'a.json': JSON.stringify(widget('one', { namespace: 'shop' })),
-    'kustomization.yaml': 'resources: []',
     crds: { 'crd.yml': JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [widgetCrd()] }) },
   })
   const text = `

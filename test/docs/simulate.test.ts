@@ -50,7 +50,7 @@ t.test('what is no scenario is refused before anything starts', async (t) => {
     [['--scenario-file', file('c.mjs', 'this is no module\n')], 8, /Cannot load the scenario/],
     [['--strategy', 'fast'], 2, /available strategies: random, .*directed, exhaustive/],
     [['--target', 'apiserver'], 2, /Cannot use --target/],
-    [['--plan', join(directory, 'none.yaml')], 8, /Cannot read the plan/],
+    [['--plan', join(directory, 'none.yaml')], 8, /Cannot read ".*none.yaml" \(the plan\): there is no such file/],
     [['--plan', ofScheduler], 2, /"crashes" has fixed faults/],
     [
       ['--scenario', 'store', '--plan', ofScheduler],

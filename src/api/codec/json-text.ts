@@ -40,11 +40,18 @@ export interface JsonText {
 /** What parseJson throws: Go's text. */
 export class JsonSyntaxError extends Error {
   override readonly name = 'JsonSyntaxError'
+  /** Where parseJsonStream() stopped. */
+  offset = 0
 }
 
 /** Parses one JSON document; throws JsonSyntaxError. */
 export function parseJson(text: string): JsonText {
   return new Parser(text).document()
+}
+
+/** Parses JSON values in a row, as `jq` prints them; throws JsonSyntaxError. */
+export function parseJsonStream(text: string): JsonText[] {
+  return new Parser(text).stream()
 }
 
 /** The value without NumberLiterals, its whole numbers exact and its keys in order, as Go writes maps. */
@@ -69,7 +76,7 @@ const literals: readonly (readonly [string, unknown])[] = [
 
 class Parser {
   readonly #text: string
-  readonly #repeated = new Map<object, [string, unknown][]>()
+  #repeated = new Map<object, [string, unknown][]>()
   #at = 0
   #depth = 0
 
@@ -83,6 +90,20 @@ class Parser {
     this.#skip()
     if (this.#at < this.#text.length) throw this.#unexpected('after top-level value')
     return { value, repeated: this.#repeated }
+  }
+
+  stream(): JsonText[] {
+    const texts: JsonText[] = []
+    try {
+      for (this.#skip(); this.#at < this.#text.length; this.#skip()) {
+        this.#repeated = new Map()
+        texts.push({ value: this.#value('looking for beginning of value'), repeated: this.#repeated })
+      }
+    } catch (error) {
+      if (error instanceof JsonSyntaxError) error.offset = this.#at
+      throw error
+    }
+    return texts
   }
 
   #skip(): void {

@@ -2,6 +2,7 @@
  * One text or number as Go's YAML library writes it. Text is left plain where it would be read back as the same text, is
  * quoted where it would not, and is written line by line when it has several.
  */
+import { isTimestamp, resolvePlain } from './yaml-plain.js'
 
 /** Where a text begins, and how far its further lines are indented. */
 export interface Place {
@@ -41,38 +42,24 @@ export function writeNumber(value: number): string {
   return value.toExponential().replace(/e([+-])(\d)$/, 'e$10$2')
 }
 
-/** What YAML 1.1 takes for a bool, a null or a number by name. */
-const named = /^(?:[yn]|yes|no|on|off|true|false|null|~|[-+]?\.inf|\.nan)?$/i
-const mixedCase = /^(?:[a-z]+[A-Z]|[A-Z][A-Z]+[a-z]|[A-Z][a-z]+[A-Z])/
-const number = /^[-+]?(?:0x[\da-f]+|0o?[0-7]+|0b[01]+|(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?)$/i
 const sexagesimal = /^[-+]?\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?$/
-const date = /^(\d{4})-(\d\d?)-(\d\d?)(?:[Tt]\d\d?:\d\d?:\d\d?(?:\.\d+)?(?:Z|[-+]\d\d:\d\d)| \d\d?:\d\d?:\d\d?(?:\.\d+)?)?$/
 
-/** Whether the plain text would be read as a text again. */
+/** Whether the plain text would be read as a string again, also by YAML 1.1 parsers. `<<` would be a merge key. */
 function readsAsText(text: string): boolean {
-  if (named.test(text) && !mixedCase.test(text)) return false
-  if (!/^[-+.\d]/.test(text)) return true
-  const digits = text.startsWith('.') ? text : text.replaceAll('_', '')
-  return !number.test(digits) && !sexagesimal.test(text) && !isDate(text)
+  return typeof resolvePlain(text) === 'string' && text !== '<<' && !sexagesimal.test(text) && !isTimestamp(text)
 }
 
-function isDate(text: string): boolean {
-  const [, year = '', month = '', day = ''] = date.exec(text) ?? []
-  if (year === '' || Number(month) < 1 || Number(month) > 12) return false
-  return Number(day) >= 1 && Number(day) <= new Date(Date.UTC(Number(year), Number(month), 0)).getUTCDate()
-}
-
-/** What there is in a text that a style cannot carry. */
-const special = /[^\n\x20-\x7e\xa0-\ud7ff\ue000-\ufefe\uff00-\ufffd]|[\ud800-\udfff]| [\n\u2028\u2029]/
-const spaceBehindBreak = /[\n\u2028\u2029] /
-const atTheEnds = /^[ \n\u2028\u2029]|[ \n\u2028\u2029]$/
+/** What only double quotes can carry. go-yaml reads U+2028 and U+2029 as line breaks, and other parsers do not. */
+const special = /[^\n\x20-\x7e\xa0-\ud7ff\ue000-\ufefe\uff00-\ufffd]|[\u2028\u2029]| \n/
+const spaceBehindBreak = /\n /
+const atTheEnds = /^[ \n]|[ \n]$/
 const indicator = /^(?:[#,[\]{}&*!|>'"%@`]|---|\.\.\.|[?:-](?:\s|$))|:(?:\s|$)|\s#/
 
 function stylesOf(text: string): { readonly plain: boolean; readonly single: boolean; readonly lines: boolean } {
   const writable = !special.test(text)
   const single = writable && !spaceBehindBreak.test(text)
   return {
-    plain: text !== '' && single && !atTheEnds.test(text) && !indicator.test(text) && !/[\u2028\u2029]/.test(text),
+    plain: text !== '' && single && !atTheEnds.test(text) && !indicator.test(text),
     single,
     lines: writable && !text.endsWith(' '),
   }

@@ -13,12 +13,15 @@ export function toYaml(value: unknown): string {
 
 const isCollection = (value: unknown): value is object => typeof value === 'object' && value !== null
 
+/** As in JSON, a field that is undefined is left out. */
+const keysOf = (object: object): string[] => Object.entries(object).flatMap(([key, member]) => (member === undefined ? [] : [key]))
+
 /** A value that begins at the column `indent`; the line break at its end is left to whoever goes on. */
 function writeNode(value: unknown, indent: number): string {
   if (!isCollection(value)) return writeScalar(value, { indent, column: indent })
   const next = `\n${' '.repeat(indent)}`
   if (Array.isArray(value)) return value.length === 0 ? '[]' : value.map((item) => `- ${writeItem(item, indent)}`).join(next)
-  const keys = Object.keys(value).sort(compareKeys)
+  const keys = keysOf(value).sort(compareKeys)
   return keys.length === 0 ? '{}' : keys.map((key) => writeEntry(key, (value as Record<string, unknown>)[key], indent)).join(next)
 }
 
@@ -31,14 +34,14 @@ function writeEntry(key: string, value: unknown, indent: number): string {
   if (isLongKey(key)) return `? ${writeItem(key, indent)}\n${' '.repeat(indent)}: ${writeItem(value, indent)}`
   const name = `${writeText(key)}:`
   if (!isCollection(value)) return `${name} ${writeScalar(value, { indent: indent + 2, column: indent + name.length + 1 })}`
-  if (Object.keys(value).length === 0) return `${name} ${writeNode(value, indent)}`
+  if ((Array.isArray(value) ? value : keysOf(value)).length === 0) return `${name} ${writeNode(value, indent)}`
   const inner = Array.isArray(value) ? indent : indent + 2
   return `${name}\n${' '.repeat(inner)}${writeNode(value, inner)}`
 }
 
 function writeScalar(value: unknown, place: Place): string {
   if (typeof value === 'string') return writeText(value, place)
-  return typeof value === 'number' ? writeNumber(value) : String(value)
+  return typeof value === 'number' ? writeNumber(value) : String(value ?? null)
 }
 
 const letter = /^\p{L}/u

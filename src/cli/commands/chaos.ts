@@ -1,6 +1,6 @@
 /** `troupe chaos run`, `validate` and `list-faults`: plans of faults on a live cluster. */
 
-import { access, constants, readFile, writeFile } from 'node:fs/promises'
+import { access, constants, writeFile } from 'node:fs/promises'
 import { dirname, extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -9,10 +9,12 @@ import { formatDuration } from '../../chaos/duration.js'
 import { reportJunit } from '../../chaos/junit.js'
 import { parsePlan, parsePlanText } from '../../chaos/parse-plan.js'
 import { formatPlan, type Plan, summarize } from '../../chaos/plan.js'
+import { inPlanFile } from '../../chaos/plan-reader.js'
 import { describeFault } from '../../chaos/random-plan.js'
 import { reportHtml } from '../../chaos/report.js'
 import type { ChaosEvent, ChaosResult, Verdict } from '../../chaos/result.js'
 import type { FaultKind } from '../../chaos/vocabulary.js'
+import { readTextFile } from '../../client/drivers/user-file.js'
 import { type Cluster, createCluster } from '../../index.js'
 import { sendCommand, streamCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
@@ -97,7 +99,8 @@ function parametersOf(parameters: FaultKind['parameters']): string {
 /** A plan of a YAML or JSON file, or what a JavaScript or TypeScript module exports as `plan`. */
 async function readPlan(path: string, seed: string | undefined): Promise<Plan> {
   const module = ['.js', '.mjs', '.ts', '.mts'].includes(extname(path))
-  const plan = module ? parsePlan(await planOfModule(path)) : parsePlanText(await textOf(path))
+  const given = module ? await planOfModule(path) : textOf(path)
+  const plan = inPlanFile(path, () => (module ? parsePlan(given) : parsePlanText(String(given))))
   return seed === undefined ? plan : { ...plan, seed }
 }
 
@@ -113,11 +116,11 @@ async function planOfModule(path: string): Promise<unknown> {
   return typeof plan === 'function' ? await plan() : plan
 }
 
-async function textOf(path: string): Promise<string> {
+function textOf(path: string): string {
   try {
-    return await readFile(path, 'utf8')
+    return readTextFile(path, { role: 'the plan' })
   } catch (error) {
-    throw new CodedError('InvalidPlan', `Cannot read the plan "${path}": ${messageOf(error)}`)
+    throw new CodedError('InvalidPlan', messageOf(error))
   }
 }
 

@@ -1,11 +1,13 @@
 /** `troupe sim`: simulated runs, decided by their seeds: one, many over all cores, one for each point where faults may be, one for each order. */
 import { setMaxListeners } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { parsePlanText } from '../../chaos/parse-plan.js'
 import { formatPlan, type Plan } from '../../chaos/plan.js'
+import { inPlanFile } from '../../chaos/plan-reader.js'
+import { readTextFile } from '../../client/drivers/user-file.js'
 import { nextTurn } from '../../kernel/thread/platform.js'
 import type { Coverage } from '../../sim/coverage.js'
 import type { RunSpec } from '../../sim/run.js'
@@ -113,10 +115,7 @@ function checkOptions({
 export async function planOf(text: string | undefined): Promise<Plan | undefined> {
   if (text === undefined) return undefined
   if (text.trimStart().startsWith('{')) return parsePlanText(text)
-  const read = readFile(text, 'utf8').catch((error: unknown) => {
-    throw new CodedError('FileUnusable', `Cannot read the plan "${text}": ${messageOf(error)}`)
-  })
-  return parsePlanText(await read)
+  return inPlanFile(text, () => parsePlanText(readTextFile(text, { role: 'the plan' })))
 }
 
 function specOf(options: SimOptions, number: number, plan: Plan | undefined): RunSpec {

@@ -44,7 +44,7 @@ export function readDocument(
   const place = new Place(file)
   let value: unknown
   try {
-    const [document = { value: {}, strict: [] }, second] = parseYamlDocuments(text)
+    const [document = { value: {}, strict: [] }, second] = parseYamlDocuments(text, 'specification')
     // Upstream's components read only the first document of their files.
     if (second && !header) place.fail('it contains several YAML documents; merge them into one')
     if (document.strict.length > 0) place.fail(document.strict.join(', '))
@@ -55,6 +55,7 @@ export function readDocument(
   }
   const fields = asFields(value, place)
   if (header) {
+    if (Object.keys(fields).length === 0) place.fail(`the file is empty; expected kind: ${header.kind}`)
     if (!header.apiVersions.includes(String(fields.apiVersion)))
       place.field('apiVersion').fail(`it is ${JSON.stringify(fields.apiVersion)}, it must be ${header.apiVersions.join(' or ')}`)
     if (fields.kind !== header.kind) place.field('kind').fail(`it is ${JSON.stringify(fields.kind)}, it must be ${header.kind}`)
@@ -62,9 +63,13 @@ export function readDocument(
   return fields
 }
 
+function mismatch(value: unknown, place: Place, expected: string): never {
+  return place.fail(`${value === null ? 'it has no value; ' : ''}it must be ${expected}`)
+}
+
 /** An object. With `known`, one that has no other fields. */
 export function asFields(value: unknown, place: Place, known?: readonly string[]): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) place.fail('it must be an object')
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) mismatch(value, place, 'an object')
   const unknown = known && Object.keys(value as object).find((name) => !known.includes(name))
   if (unknown !== undefined) place.fail(`unknown field "${unknown}"; valid fields: ${known?.join(', ')}`)
   return value as Fields
@@ -72,12 +77,12 @@ export function asFields(value: unknown, place: Place, known?: readonly string[]
 
 export function asList(value: unknown, place: Place): readonly unknown[] {
   if (value === undefined || value === null) return []
-  if (!Array.isArray(value)) place.fail('it must be a list')
+  if (!Array.isArray(value)) mismatch(value, place, 'a list')
   return value as unknown[]
 }
 
 export function asText(value: unknown, place: Place): string {
-  if (typeof value !== 'string') place.fail('it must be a string')
+  if (typeof value !== 'string') mismatch(value, place, 'a string')
   return value as string
 }
 
@@ -90,11 +95,11 @@ export function asTexts(value: unknown, place: Place, oneOf?: readonly string[])
 }
 
 export function asBoolean(value: unknown, place: Place): boolean {
-  if (typeof value !== 'boolean') place.fail('it must be true or false')
+  if (typeof value !== 'boolean') mismatch(value, place, 'true or false')
   return value as boolean
 }
 
 export function asInteger(value: unknown, place: Place, min = 0): number {
-  if (typeof value !== 'number' || !Number.isInteger(value) || value < min) place.fail(`it must be a whole number of at least ${min}`)
+  if (typeof value !== 'number' || !Number.isInteger(value) || value < min) mismatch(value, place, `a whole number of at least ${min}`)
   return value as number
 }

@@ -1,25 +1,12 @@
 /** The files that flags name: read at once when a cluster starts, so that what is wrong with them is said before anything runs. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import { readTextFile } from '../../client/drivers/user-file.js'
 import { makeDirectory, writeWhole } from './data-dir.js'
 
-const filesMaxBytes = 8 << 20
-
 /** Throws code 'FileUnusable', details {path}. */
-export function readArgumentFile(flag: string, path: string): string {
-  try {
-    const bytes = readFileSync(path)
-    if (bytes.length > filesMaxBytes) throw new Error(`it is larger than ${filesMaxBytes >> 20} MiB`)
-    // Windows PowerShell's `>` writes UTF-16. TextDecoder drops the byte order mark.
-    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
-    return new TextDecoder(encoding).decode(bytes)
-  } catch (cause) {
-    const why =
-      (cause as NodeJS.ErrnoException).code === 'ENOENT' ? 'there is no such file' : cause instanceof Error ? cause.message : String(cause)
-    throw new CodedError('FileUnusable', `Cannot read "${path}" (${flag}): ${why}`, { cause, details: { path } })
-  }
-}
+export const readArgumentFile = (flag: string, path: string): string => readTextFile(path, { role: flag })
 
 /** A directory's apiserver.crt and apiserver.key; `own` is written there when there are none. Throws code 'FileUnusable'. */
 export async function servingPairIn(

@@ -1,13 +1,12 @@
 /** Reads static pod manifests from disk. As upstream, it skips hidden files and subdirectories, and the path need not exist yet. */
 import { createHash } from 'node:crypto'
-import { readdir, readFile, stat } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { exactJson } from '../../../api/codec/exact-json.js'
 import type { Pod } from '../../../api/types/core-v1.js'
 import { messageOf } from '../../../base/errors.js'
+import { readYamlFile } from '../../../client/drivers/user-file.js'
 import type { Manifest } from '../static-pods.js'
-
-const maxManifestBytes = 2 ** 20
 
 export async function readManifests(path: string, node: string): Promise<Manifest[]> {
   const files = await readdir(path).then(
@@ -21,16 +20,13 @@ export async function readManifests(path: string, node: string): Promise<Manifes
   for (const file of files.sort()) {
     const stats = await stat(file).catch(() => undefined)
     if (!stats?.isFile()) continue
-    if (stats.size > maxManifestBytes) manifests.push({ file, error: 'the file is larger than 1 MiB' })
-    else manifests.push(await readManifest(file, node).catch((error: unknown) => ({ file, error: messageOf(error) })))
+    manifests.push(await readManifest(file, node).catch((error: unknown) => ({ file, error: messageOf(error) })))
   }
   return manifests
 }
 
 async function readManifest(file: string, node: string): Promise<Manifest> {
-  // Few kubelets have static pods, so the parser is loaded on demand.
-  const { parseYamlDocuments } = await import('../../../api/codec/yaml.js')
-  const documents = parseYamlDocuments(await readFile(file, 'utf8'))
+  const documents = await readYamlFile(file, { maxMiB: 1, regularOnly: true })
   const pod = documents[0]?.value as Pod | null | undefined
   if (documents.length !== 1 || pod?.apiVersion !== 'v1' || pod.kind !== 'Pod' || typeof pod.metadata?.name !== 'string')
     throw new Error('the file must contain exactly one v1 Pod with a metadata.name')

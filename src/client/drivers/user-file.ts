@@ -1,0 +1,67 @@
+/** Reads the files that users write: manifests, plans, workloads, kubeconfigs and configuration files. */
+import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import type { YamlDocument, YamlRules } from '../../api/codec/yaml.js'
+import { CodedError, messageOf } from '../../base/errors.js'
+
+export interface FileOptions {
+  /** What the file is for, such as the flag that names it. Errors include it. */
+  readonly role?: string
+  /** Default: 16. */
+  readonly maxMiB?: number
+  /** Refuses a pipe or a device, whose reading can block the thread. */
+  readonly regularOnly?: boolean
+}
+
+const causes: Readonly<Record<string, string>> = {
+  ENOENT: 'there is no such file',
+  EISDIR: 'it is a directory',
+  EACCES: 'permission denied',
+}
+
+/** Code 'FileUnusable', details {path}. */
+export function unreadable(path: string, cause: unknown, role?: string): CodedError {
+  const problem = causes[(cause as NodeJS.ErrnoException).code ?? ''] ?? messageOf(cause)
+  return new CodedError('FileUnusable', `Cannot read "${path}"${role ? ` (${role})` : ''}: ${problem}`, { cause, details: { path } })
+}
+
+/** The text of a file in UTF-8, or in UTF-16 with a byte order mark as Windows PowerShell writes it. Throws 'FileUnusable'. */
+export function readTextFile(path: string, { role, maxMiB = 16, regularOnly = false }: FileOptions = {}): string {
+  try {
+    if (regularOnly && !statSync(path).isFile()) throw new Error('it is not a regular file')
+    const bytes = readAtMost(path, maxMiB)
+    // TextDecoder drops the byte order mark.
+    return new TextDecoder({ fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]).decode(bytes)
+  } catch (cause) {
+    throw unreadable(path, cause, role)
+  }
+}
+
+/** The YAML or JSON documents of a file, without the empty ones. Throws 'FileUnusable'. */
+export async function readYamlFile(path: string, options: FileOptions & { readonly rules?: YamlRules } = {}): Promise<YamlDocument[]> {
+  const text = readTextFile(path, options)
+  // Most threads never read YAML, so the parser is loaded on demand.
+  const { parseYamlDocuments } = await import('../../api/codec/yaml.js')
+  try {
+    return parseYamlDocuments(text, options.rules)
+  } catch (cause) {
+    throw unreadable(path, cause, options.role)
+  }
+}
+
+/** Counts while it reads, because a pipe has no size. */
+function readAtMost(path: string, maxMiB: number): Buffer {
+  const file = openSync(path, 'r')
+  try {
+    const buffer = Buffer.allocUnsafe(2 ** 16)
+    const chunks: Buffer[] = []
+    for (let total = 0; total <= maxMiB * 2 ** 20; ) {
+      const count = readSync(file, buffer)
+      if (count === 0) return Buffer.concat(chunks)
+      chunks.push(Buffer.from(buffer.subarray(0, count)))
+      total += count
+    }
+    throw new Error(`it is larger than ${maxMiB} MiB`)
+  } finally {
+    closeSync(file)
+  }
+}
