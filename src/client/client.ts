@@ -134,6 +134,12 @@ export interface ClientConfig {
   readonly userAgent: string
 }
 
+/**
+ * Servers send a bookmark every minute. A watch that misses one is ended, so that its reader resumes it on another connection. This finds
+ * what TCP keep-alive cannot: a dead server behind a proxy or load balancer that is still alive.
+ */
+const bookmarkSilenceMsMax = 70_000
+
 export function createClient({ transport, clock, userAgent }: ClientConfig): Client {
   const headers = { accept: 'application/json', 'user-agent': userAgent }
 
@@ -195,7 +201,7 @@ export function createClient({ transport, clock, userAgent }: ClientConfig): Cli
       const omit = options.omitManagedFields ? { [omitManagedFieldsHeader]: 'true' } : {}
       const answer = await transport.open(
         { method: 'GET', path: withQuery(pathOf(resource, options.namespace), query), headers: { ...headers, ...accept, ...omit } },
-        options.signal ? { signal: options.signal } : {},
+        { ...(options.signal && { signal: options.signal }), ...(options.allowWatchBookmarks && { silenceMsMax: bookmarkSilenceMsMax }) },
       )
       if (answer.status !== 200) throw decodeError(answer.status, await collect(answer.chunks))
       return decodeWatch<T>(answer.chunks)

@@ -66,7 +66,8 @@ export interface Reflector {
 
 export function createReflector<T extends ApiObject>(options: ReflectorOptions<T>): Reflector {
   const { client, resource, select = {}, sink, clock, random, log, signal } = options
-  const backoff = createBackoff(random, { firstMs: 20, maxMs: 30_000 })
+  // With jitter, a server that has returned is found within 30 s.
+  const backoff = createBackoff(random, { firstMs: 20, maxMs: 15_000 })
   const name = [resource.resource, resource.group].filter(Boolean).join('.')
   const key = ['informer', name, select.namespace, select.labelSelector, select.fieldSelector].filter(Boolean).join(' ')
   const stuck = createStuckReport(clock, (cause) => options.problem?.(key, cause && `Cannot list and watch ${name}: ${cause}`))

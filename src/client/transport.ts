@@ -14,10 +14,11 @@ export interface Transport {
   request(request: ApiRequest, options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<ApiResponse>
   /**
    * A request with a streaming answer (watch, log). Resolves with the head; `chunks` ends when the server ends the
-   * answer and throws a CodedError when the connection breaks.
+   * answer and throws a CodedError when the connection breaks. Over a network, `silenceMsMax` limits the wait for the headers,
+   * and ends `chunks` when nothing has arrived for that long. It is for streams that the reader can resume.
    */
   open(
     request: ApiRequest,
-    options?: { readonly signal?: AbortSignal },
+    options?: { readonly signal?: AbortSignal; readonly silenceMsMax?: number },
   ): Promise<{ readonly status: number; readonly headers: Readonly<Record<string, string>>; readonly chunks: AsyncIterable<Uint8Array> }>
 }

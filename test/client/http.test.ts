@@ -87,3 +87,44 @@ t.test('no answer: refused, broken, late, given up', async (t) => {
   await close()
   t.equal(await codeOf(transport.request({ method: 'POST', path: '/x' })), 'ActorNotRunning')
 })
+
+t.test('a stream with a silence limit ends when its server falls silent, and the idle connections are closed with it', async (t) => {
+  const sockets = new Set()
+  const { transport, close } = await serve((request, response) => {
+    sockets.add(request.socket)
+    if (request.url.endsWith('/stream')) response.write('first')
+    else response.end()
+  })
+  t.teardown(close)
+  const get = () => transport.request({ method: 'GET', path: '/' })
+  await Promise.all([get(), get()])
+  const { chunks } = await transport.open({ method: 'GET', path: '/stream' }, { silenceMsMax: 1_000 })
+  const received = []
+  for await (const chunk of chunks) received.push(String(chunk))
+  t.same(received, ['first'])
+  await get()
+  t.equal(sockets.size, 3)
+})
+
+t.test('the silence limit covers the wait for headers', async (t) => {
+  const { transport, close } = await serve(() => {})
+  t.teardown(close)
+  t.equal(await codeOf(transport.open({ method: 'GET', path: '/' }, { silenceMsMax: 20 })), 'DeadlineExceeded')
+})
+
+t.test('a slow reader is not a silent server', async (t) => {
+  let finish = () => {}
+  const { transport, close } = await serve((_, response) => {
+    response.write('first')
+    finish = () => response.end('second')
+  })
+  t.teardown(close)
+  const { chunks } = await transport.open({ method: 'GET', path: '/' }, { silenceMsMax: 1_000 })
+  const received = []
+  for await (const chunk of chunks) {
+    if (received.push(String(chunk)) > 1) continue
+    finish()
+    await new Promise((resolve) => setTimeout(resolve, 1_100))
+  }
+  t.same(received, ['first', 'second'])
+})

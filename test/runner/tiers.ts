@@ -15,6 +15,7 @@ const full = [
   'node/csi/',
   'ha/',
   'join/hosts',
+  'join/power-cut',
   'join/upstream',
   'join/rotation',
   'docs/join',

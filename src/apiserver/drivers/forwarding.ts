@@ -1,4 +1,5 @@
 /** Forwarding on node:https. */
+
 import { once } from 'node:events'
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { request as httpsRequest } from 'node:https'
@@ -6,6 +7,7 @@ import { connect } from 'node:net'
 import { addAbortSignal } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { keepAlive } from '../../base/keep-alive.js'
 import { duplexOf } from '../../http/drivers/byte-duplex.js'
 import type { ForwardedAnswer, Forwarding } from '../ports/forwarding.js'
 import type { HeaderValues, NetworkAddress } from '../ports/outbound.js'
@@ -14,6 +16,8 @@ import { goReason } from './network-error.js'
 
 /** What is below has no answer's head, and could not be handed on. */
 const statusMin = 200
+/** client-go's dial timeout. */
+const connectTimeoutMsDefault = 30_000
 
 export const createForwarding = (agents: Agents): Forwarding => ({
   forward(endpoint, { method, target, headers, body, at, serverName, connectTimeoutMs, signal }) {
@@ -29,7 +33,8 @@ export const createForwarding = (agents: Agents): Forwarding => ({
         ...(signal ? { signal } : {}),
         ...(serverName ? { servername: serverName } : {}),
       })
-      if (connectTimeoutMs) limitHandshake(request, at, connectTimeoutMs)
+      limitHandshake(request, at, connectTimeoutMs || connectTimeoutMsDefault)
+      request.once('socket', keepAlive)
       const fail = (reason: string, cause: Error): void =>
         reject(new CodedError('OutboundFailed', `Cannot reach ${endpoint.url}: ${messageOf(cause)}`, { details: { reason }, cause }))
       request.on('error', (error) => fail(goReason(error), error))
@@ -59,7 +64,7 @@ export const createForwarding = (agents: Agents): Forwarding => ({
     try {
       const socket = addAbortSignal(
         signal,
-        connect({ ...at, noDelay: true }).on('error', () => {}),
+        keepAlive(connect({ ...at, noDelay: true })).on('error', () => {}),
       )
       await once(socket, 'connect')
       if (!tls) return duplexOf(socket)

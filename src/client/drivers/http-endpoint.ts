@@ -6,7 +6,9 @@
  */
 import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
+import type { Socket } from 'node:net'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { keepAlive } from '../../base/keep-alive.js'
 import type { ApiRequest } from '../transport.js'
 
 export interface HttpCredentials {
@@ -24,6 +26,9 @@ export interface EndpointOptions extends HttpCredentials {
   /** The name to verify in the server's certificate, if it is not the URL's host. */
   readonly serverName?: string
 }
+
+/** The kernel would keep trying for two minutes, with pauses of up to one, and so be slow to find a server that has returned. */
+const connectTimeoutMs = 15_000
 
 export const isRead = ({ method }: { readonly method: string }): boolean => method === 'GET' || method === 'HEAD'
 
@@ -67,6 +72,8 @@ export class HttpEndpoint {
       signal?.addEventListener('abort', abort, { once: true })
       this.#inFlight.add(sent)
       sent.on('socket', (socket) => {
+        keepAlive(socket)
+        if (socket.connecting) limitConnect(socket)
         if (sent.reusedSocket) connected = true
         else socket.once(this.#secure ? 'secureConnect' : 'connect', () => (connected = true))
       })
@@ -91,6 +98,11 @@ export class HttpEndpoint {
     for (const request of this.#inFlight) if (which(request)) request.destroy(new Error(reason))
   }
 
+  /** Closes the pooled connections that are not in use. */
+  closeIdle(): void {
+    for (const sockets of Object.values(this.#agent.freeSockets)) for (const socket of sockets ?? []) socket.destroy()
+  }
+
   close(): void {
     this.#agent.destroy()
   }
@@ -111,6 +123,12 @@ export class HttpEndpoint {
     sent.end(body)
     return sent
   }
+}
+
+function limitConnect(socket: Socket): void {
+  const timer = setTimeout(() => socket.destroy(new Error(`no connection within ${connectTimeoutMs / 1000} s`)), connectTimeoutMs)
+  const cancel = (): void => clearTimeout(timer)
+  socket.once('connect', cancel).once('close', cancel)
 }
 
 function cancelled(signal: AbortSignal | undefined): CodedError {

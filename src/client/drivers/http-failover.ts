@@ -66,6 +66,10 @@ export class Failover {
     this.#connect(this.server)
   }
 
+  closeIdle(): void {
+    this.#current.closeIdle()
+  }
+
   close(): void {
     this.#closed.abort()
     clearTimeout(this.#timer)

@@ -38,13 +38,7 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
   return {
     async request(request, { signal, timeoutMs = options.timeoutMs ?? timeoutMsDefault } = {}) {
       const timeout = new AbortController()
-      const timer = setTimeout(
-        () =>
-          timeout.abort(
-            new CodedError('DeadlineExceeded', `Cannot ${request.method} ${request.path}: no response within ${Math.round(timeoutMs)} ms`),
-          ),
-        timeoutMs,
-      )
+      const timer = setTimeout(() => timeout.abort(noResponse(failover, request, timeoutMs)), timeoutMs)
       const abort = () => timeout.abort(signal?.reason)
       if (signal?.aborted) abort()
       signal?.addEventListener('abort', abort, { once: true })
@@ -58,9 +52,15 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
         signal?.removeEventListener('abort', abort)
       }
     },
-    async open(request, { signal } = {}) {
-      const response = await withFailover(failover, request, signal, (endpoint) => endpoint.begin(request, signal))
-      return { status: response.statusCode ?? 0, headers: headersOf(response), chunks: chunksOf(response) }
+    async open(request, { signal, silenceMsMax } = {}) {
+      const timeout = new AbortController()
+      const headersMs = silenceMsMax && Math.min(silenceMsMax, timeoutMsDefault)
+      const timer = headersMs && setTimeout(() => timeout.abort(noResponse(failover, request, headersMs)), headersMs)
+      const ended = timer ? AbortSignal.any([timeout.signal, ...(signal ? [signal] : [])]) : signal
+      const response = await withFailover(failover, request, ended, (endpoint) => endpoint.begin(request, ended)).finally(() =>
+        clearTimeout(timer),
+      )
+      return { status: response.statusCode ?? 0, headers: headersOf(response), chunks: chunksOf(response, failover, silenceMsMax) }
     },
     server: () => failover.server,
     setServers: (servers) => failover.setServers(servers),
@@ -70,6 +70,12 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
     },
     close: () => failover.close(),
   }
+}
+
+/** The pooled connections may be as dead as this one, and each would cost another timeout. Upstream's kubelet closes them too. */
+function noResponse(failover: Failover, { method, path }: ApiRequest, timeoutMs: number): CodedError {
+  failover.closeIdle()
+  return new CodedError('DeadlineExceeded', `Cannot ${method} ${path}: no response within ${Math.round(timeoutMs)} ms`)
 }
 
 async function withFailover<T>(
@@ -91,12 +97,25 @@ async function withFailover<T>(
   }
 }
 
-async function* chunksOf(response: IncomingMessage): AsyncGenerator<Uint8Array> {
+/** Silence counts only while the reader waits for the next chunk. */
+async function* chunksOf(response: IncomingMessage, failover: Failover, silenceMsMax: number | undefined): AsyncGenerator<Uint8Array> {
+  let isSilent = false
+  const giveUp = (): void => {
+    isSilent = true
+    failover.closeIdle()
+    response.destroy()
+  }
+  let timer = silenceMsMax && setTimeout(giveUp, silenceMsMax)
   try {
-    for await (const chunk of response) yield chunk as Uint8Array
+    for await (const chunk of response) {
+      clearTimeout(timer)
+      yield chunk as Uint8Array
+      timer = silenceMsMax && setTimeout(giveUp, silenceMsMax)
+    }
   } catch (error) {
-    throw connectionError(error, true)
+    if (!isSilent) throw connectionError(error, true)
   } finally {
+    clearTimeout(timer)
     response.destroy()
   }
 }

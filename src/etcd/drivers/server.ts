@@ -4,6 +4,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import { ServerCredentials } from '@grpc/grpc-js'
 import { sleep } from '../../base/clock.js'
 import { messageOf } from '../../base/errors.js'
+import { keepAliveIdleMs } from '../../base/keep-alive.js'
 import type { Context } from '../../kernel/context.js'
 import { relayedSocket } from '../../kernel/drivers/relayed-socket.js'
 import type { EtcdListener } from '../../store/config.js'
@@ -13,7 +14,6 @@ import { createGrpcServer } from './grpc.js'
 import { nodeSecrets } from './secrets.js'
 
 const retryMs = 500
-const keepAliveMs = 60_000
 
 /** Serves until closed. If the port is in use, the replica keeps working and retries. */
 export async function serveEtcd(context: Context, service: StoreService, listener: EtcdListener): Promise<{ close(): Promise<void> }> {
@@ -21,7 +21,7 @@ export async function serveEtcd(context: Context, service: StoreService, listene
   // We listen ourselves because grpc-js prints every failed bind to stderr.
   const injector = grpc.createConnectionInjector(credentialsOf(listener))
   const sockets = new Set<Socket>()
-  const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs }, (socket) => {
+  const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveIdleMs }, (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     injector.injectConnection(relayedSocket(socket))

@@ -6,7 +6,6 @@ export const httpLimits = {
   /** For the TLS handshake, and for the headers of an HTTP/1.1 request. */
   readHeaderTimeoutMs: 32_000,
   idleTimeoutMs: 90_000,
-  tcpKeepAliveMs: 180_000,
   streamsMaxDefault: 100,
   /** The flow-control window of one HTTP/2 request, and the largest frame. */
   streamWindowBytes: 256 * 1024,

@@ -8,6 +8,7 @@ import { createServer, type Server } from 'node:https'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { keepAliveIdleMs } from '../../base/keep-alive.js'
 import type { Listener, Listening, ListenOptions } from '../listener.js'
 import { httpLimits } from './http-limits.js'
 import { type Answer, createHttp2Server, type Http2Server } from './http2.js'
@@ -47,7 +48,7 @@ export const httpListener: Listener = {
       rejectUnauthorized: false,
       noDelay: true,
       keepAlive: true,
-      keepAliveInitialDelay: httpLimits.tcpKeepAliveMs,
+      keepAliveInitialDelay: keepAliveIdleMs,
       maxHeaderSize: httpLimits.headerBytesMax,
       handshakeTimeout: httpLimits.readHeaderTimeoutMs,
       headersTimeout: httpLimits.readHeaderTimeoutMs,

@@ -1,7 +1,9 @@
 /** MessageSockets on ws. */
+
 import { text } from 'node:stream/consumers'
 import { type ClientOptions, WebSocket } from 'ws'
 import { CodedError } from '../../base/errors.js'
+import { keepAlive } from '../../base/keep-alive.js'
 import { limits } from '../../base/limits.js'
 import type { MessageSocket } from '../listener.js'
 import { receivedFrom } from './byte-duplex.js'
@@ -46,6 +48,7 @@ export function connectWebSocket(url: string, protocols: string[], options: Clie
     signal.addEventListener('abort', () => websocket.terminate(), { once: true })
     websocket.on('error', (error) => fail(error.message))
     websocket.once('unexpected-response', (_, response) => void text(response).catch(String).then(fail))
+    websocket.once('upgrade', ({ socket }) => keepAlive(socket))
     websocket.once('open', () => resolve(messageSocket(websocket, websocket.protocol)))
   })
 }

@@ -37,10 +37,7 @@ export async function openComponentPorts(options: ComponentPortsOptions): Promis
 
 /** An API server terminates TLS and checks credentials for the kubelet (apiserver/routes/kubelet-port.ts). */
 async function relayToApiServer(client: Socket, { apiServers, nodeIp }: ComponentPortsOptions): Promise<void> {
-  client
-    .setNoDelay(true)
-    .setKeepAlive(true, 30_000)
-    .on('error', () => {})
+  client.setNoDelay(true).on('error', () => {})
   for (const { host, port } of apiServers) {
     const server = connect({ host, port, localAddress: kubeletPortSource(nodeIp), family: 4, noDelay: true })
     if (await once(server, 'connect').catch(() => false)) return splice(client, server)

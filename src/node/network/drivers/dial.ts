@@ -3,6 +3,7 @@
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { keepAlive } from '../../../base/keep-alive.js'
 import type { PodRoute } from '../../../base/pod-route.js'
 import { contains, parseCidr } from '../ipam.js'
 import type { Address } from '../protocol.js'
@@ -13,7 +14,7 @@ import { openPortMap } from './port-map.js'
 export type Dial = (address: Address, signal?: AbortSignal) => Promise<Socket>
 
 export const dialHost: Dial = async ({ host, port }, signal) => {
-  const socket = connect({ host, port, noDelay: true }).on('error', () => {})
+  const socket = keepAlive(connect({ host, port, noDelay: true })).on('error', () => {})
   try {
     await once(socket, 'connect', signal ? { signal } : {})
     return socket

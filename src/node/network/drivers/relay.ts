@@ -1,7 +1,9 @@
 /** Copies TCP connections and UDP datagrams between the host's network namespace and the cluster's. */
+
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
+import { keepAlive } from '../../../base/keep-alive.js'
 import type { Address } from '../protocol.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
 
@@ -41,7 +43,8 @@ export function splice(a: Socket, b: Socket): void {
   const copy = (from: Socket, to: Socket) => {
     if (from.destroyed) return void to.destroy()
     from.on('error', () => {}).once('close', () => to.destroySoon())
-    from.pipe(to)
+    // Keep-alive also finds a peer whose network namespace is gone.
+    keepAlive(from).pipe(to)
   }
   copy(a, b)
   copy(b, a)
@@ -51,8 +54,7 @@ export async function relayTcp(from: Sockets, at: Address, destination: Destinat
   const server = await from.listen(at)
   return server.on('connection', async (client) => {
     client.allowHalfOpen = true
-    // Keep-alive finds clients whose namespace is gone.
-    client.setNoDelay(true).setKeepAlive(true, 30_000)
+    client.setNoDelay(true)
     client.on('error', () => {})
     try {
       const { sockets, address } = destination()

@@ -3,8 +3,10 @@
  * accepted one. Works without root and everywhere; costs two copies through this thread. A client's address is kept when
  * it is a loopback address, as all addresses of this network are.
  */
+
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { keepAlive } from '../../../base/keep-alive.js'
 import type { Balancer } from '../balancer.js'
 import { type Forward, forwardKey, type Target } from '../forward.js'
 import type { Forwarder, ForwardProblem } from '../forwarder.js'
@@ -132,8 +134,8 @@ async function serveTcp(client: Socket, listener: Listener, { balancer, now, por
       if (client.destroyed) return void backend.destroy()
       client.once('close', () => backend.destroy())
       backend.once('close', () => client.destroy()).on('error', () => client.resetAndDestroy())
-      client.pipe(backend)
-      backend.pipe(client)
+      keepAlive(client).pipe(backend)
+      keepAlive(backend).pipe(client)
       return
     } catch {
       failed.add(target)
