@@ -14,15 +14,17 @@
  *   POST /down               204 when the cluster has begun to stop
  */
 
-import { once } from 'node:events'
 import { chmod, rm } from 'node:fs/promises'
-import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { ActorInfo, Cluster } from '../index.js'
 import type { JoinedNode } from '../join/types.js'
 import { formatHeader, formatRecord } from '../trace/file.js'
 import { serveControls } from './control-socket.js'
 import { streamJournal } from './journal-socket.js'
+import { receive, receiveText } from './socket-client.js'
 import { serveStore } from './store-socket.js'
 
 export interface ClusterStatus {
@@ -79,6 +81,8 @@ export async function serveCommands(
   }
   const server = createServer((request, response) => {
     answer(request, response).catch((error: unknown) => {
+      // The status has been sent, so only a broken connection tells the client that the body is incomplete.
+      if (response.headersSent) return void response.destroy()
       const code = error instanceof CodedError ? error.code : 'Internal'
       response
         .writeHead(code === 'NoSuchActor' ? 404 : 500, { 'content-type': 'application/json' })
@@ -101,10 +105,9 @@ export async function serveCommands(
 
 /** Carries a plan out for as long as somebody listens: when they go, its faults are healed. */
 async function streamChaos(cluster: Cluster, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  let body = ''
-  for await (const chunk of request.setEncoding('utf8')) body += chunk
   const gone = new AbortController()
   response.once('close', () => gone.abort())
+  const body = await text(request)
   const say = (line: unknown) => void response.write(`${JSON.stringify(line)}\n`)
   try {
     const run = cluster.chaos.run(JSON.parse(body), { signal: gone.signal })
@@ -122,15 +125,14 @@ async function streamChaos(cluster: Cluster, request: IncomingMessage, response:
 async function sendTrace(cluster: Cluster, ms: number, response: ServerResponse): Promise<void> {
   const over = new AbortController()
   response.once('close', () => over.abort())
-  const timer = setTimeout(() => over.abort(), ms)
   const recording = cluster.trace({ signal: over.signal })
-  response.writeHead(200, { 'content-type': 'application/x-ndjson' }).write(`${formatHeader(recording.header)}\n`)
-  for await (const record of recording) {
-    if (response.destroyed) break
-    if (!response.write(`${formatRecord(record)}\n`)) await Promise.race([once(response, 'drain'), once(response, 'close')])
+  const timer = setTimeout(() => over.abort(), ms)
+  async function* lines(): AsyncGenerator<string> {
+    yield `${formatHeader(recording.header)}\n`
+    for await (const record of recording) yield `${formatRecord(record)}\n`
+    if (!over.signal.aborted) throw new CodedError('NotRunning', 'The cluster stopped during the recording')
   }
-  clearTimeout(timer)
-  response.end()
+  await pipeline(lines, response.writeHead(200, { 'content-type': 'application/x-ndjson' })).finally(() => clearTimeout(timer))
 }
 
 async function statusOf(cluster: Cluster | JoinedNode, startedAt: number): Promise<ClusterStatus> {
@@ -155,59 +157,20 @@ async function statusOf(cluster: Cluster | JoinedNode, startedAt: number): Promi
 }
 
 /** Sends one command. Rejects with the cluster's CodedError, or 'NotRunning' when nobody answers. */
-export function sendCommand<T>(socketPath: string, method: 'GET' | 'POST', path: string): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const outgoing = request({ socketPath, method, path, timeout: 10_000 }, (response) => {
-      const chunks: Buffer[] = []
-      response.on('data', (chunk: Buffer) => chunks.push(chunk))
-      response.on('end', () => {
-        const text = Buffer.concat(chunks).toString()
-        const body = text === '' ? undefined : (JSON.parse(text) as unknown)
-        if ((response.statusCode ?? 500) < 300) return resolve(body as T)
-        const { code, message } = body as { code: string; message: string }
-        reject(new CodedError(code, message))
-      })
-    })
-    outgoing.on('timeout', () => outgoing.destroy(new Error('no response within 10 s')))
-    outgoing.on('error', (error) => reject(new CodedError('NotRunning', `Cannot reach the cluster: ${error.message}`)))
-    outgoing.end()
-  })
+export async function sendCommand<T>(socketPath: string, method: 'GET' | 'POST', path: string): Promise<T> {
+  const body = await receiveText(socketPath, { method, path, timeoutMs: 10_000 })
+  return (body === '' ? undefined : JSON.parse(body)) as T
 }
 
-/** Sends one command with a body and yields the lines of its answer. Rejects with 'NotRunning' when nobody answers. */
+/** Sends one command with a body and yields the lines of its response. Throws as sendCommand does. */
 export async function* streamCommand<T>(socketPath: string, path: string, body: unknown, signal: AbortSignal): AsyncGenerator<T> {
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const outgoing = request({ socketPath, method: 'POST', path, signal }, resolve)
-    outgoing.on('error', (error) => reject(new CodedError('NotRunning', `Cannot reach the cluster: ${error.message}`)))
-    outgoing.end(JSON.stringify(body))
-  })
+  const decoder = new TextDecoder()
   let rest = ''
-  for await (const chunk of response.setEncoding('utf8')) {
-    const lines = (rest + chunk).split('\n')
+  for await (const chunk of receive(socketPath, { method: 'POST', path, body, signal })) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
     rest = lines.pop() ?? ''
     for (const line of lines) yield JSON.parse(line) as T
   }
-}
-
-/** The text that a command answers with, when it has come whole. Rejects as sendCommand does. */
-export function receiveText(socketPath: string, path: string, timeoutMs: number): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const unreachable = (error: Error) => reject(new CodedError('NotRunning', `Cannot reach the cluster: ${error.message}`))
-    const outgoing = request({ socketPath, method: 'GET', path, timeout: timeoutMs }, (response) => {
-      const chunks: Buffer[] = []
-      response.on('data', (chunk: Buffer) => chunks.push(chunk))
-      response.on('error', unreachable)
-      response.on('end', () => {
-        const text = Buffer.concat(chunks).toString()
-        if (response.statusCode === 200) return resolve(text)
-        const { code, message } = JSON.parse(text) as { code: string; message: string }
-        reject(new CodedError(code, message))
-      })
-    })
-    outgoing.on('timeout', () => outgoing.destroy(new Error('the request timed out')))
-    outgoing.on('error', unreachable)
-    outgoing.end()
-  })
 }
 
 export type { ActorInfo }

@@ -1,9 +1,10 @@
 /** The command socket's routes for checkpoints, the clock, nodes, tokens and the dashboard: POST /control/NAME, with JSON in and out. */
-import { type IncomingMessage, request } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
-import { CodedError, fromWire, messageOf, type WireError } from '../base/errors.js'
+import { CodedError } from '../base/errors.js'
 import type { CallOptions, Checkpoint, Cluster, LogQuery, NodeOptions, TokenOptions } from '../index.js'
 import { dashboardControls } from './dashboard-control.js'
+import { receive } from './socket-client.js'
 
 /** Each holds a copy of all objects. */
 const checkpointsMax = 32
@@ -57,19 +58,8 @@ export function serveControls(cluster: Cluster): (incoming: IncomingMessage) => 
 }
 
 /** Rejects with the cluster's CodedError, or 'NotRunning'. */
-export async function sendControl(socketPath: string, name: keyof Controls, params: object, timeoutMs: number): Promise<unknown> {
-  const exchange = async () => {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      // The cluster's own timeout comes first, and says more.
-      const outgoing = request({ socketPath, method: 'POST', path: `/control/${name}`, timeout: timeoutMs + 10_000 }, resolve)
-      outgoing.on('timeout', () => outgoing.destroy(new Error('the request timed out'))).on('error', reject)
-      outgoing.end(JSON.stringify({ ...params, timeoutMs }))
-    })
-    return { status: response.statusCode, body: await json(response) }
-  }
-  const { status, body } = await exchange().catch((error: unknown) => {
-    throw new CodedError('NotRunning', `Cannot reach the cluster: ${messageOf(error)}`)
-  })
-  if (status !== 200) throw fromWire(body as WireError)
-  return body
+export function sendControl(socketPath: string, name: keyof Controls, params: object, timeoutMs: number): Promise<unknown> {
+  const body = { ...params, timeoutMs }
+  // The cluster's own timeout comes first, and says more.
+  return json(receive(socketPath, { method: 'POST', path: `/control/${name}`, body, timeoutMs: timeoutMs + 10_000 }))
 }

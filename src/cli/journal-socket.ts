@@ -5,14 +5,13 @@ import { pipeline } from 'node:stream/promises'
 import type { Cluster, JournalQuery } from '../index.js'
 
 export async function streamJournal(cluster: Pick<Cluster, 'journal'>, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const query = (await json(request)) as JournalQuery
   const left = new AbortController()
   response.once('close', () => left.abort())
+  const query = (await json(request)) as JournalQuery
   response.writeHead(200, { 'content-type': 'application/x-ndjson' }).flushHeaders()
   async function* lines(): AsyncGenerator<string> {
     for await (const entry of cluster.journal({ ...query, signal: left.signal }))
       yield `${JSON.stringify(entry, (_, value) => (typeof value === 'bigint' ? String(value) : value))}\n`
   }
-  // It rejects when the reader leaves.
-  await pipeline(lines, response).catch(() => {})
+  await pipeline(lines, response)
 }

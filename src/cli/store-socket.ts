@@ -8,10 +8,11 @@
  *   POST /store/defragment                  204
  *   GET  /store/snapshot                    the bytes of a snapshot
  */
-import { once } from 'node:events'
-import { type IncomingMessage, request as open, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { pipeline } from 'node:stream/promises'
 import { CodedError } from '../base/errors.js'
 import type { ClusterStore } from '../cluster/store.js'
+import { receive } from './socket-client.js'
 
 export async function serveStore(store: ClusterStore, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { pathname, searchParams } = new URL(request.url ?? '', 'http://troupe')
@@ -35,29 +36,18 @@ export async function serveStore(store: ClusterStore, request: IncomingMessage, 
 }
 
 async function sendSnapshot(store: ClusterStore, response: ServerResponse): Promise<void> {
-  for await (const chunk of store.snapshot()) {
-    if (response.destroyed) return
-    if (!response.headersSent) response.writeHead(200, { 'content-type': 'application/octet-stream' })
-    if (!response.write(chunk)) await Promise.race([once(response, 'drain'), once(response, 'close')])
+  const chunks = store.snapshot()[Symbol.asyncIterator]()
+  try {
+    // A failure before the first chunk can still be reported with its cause.
+    const first = await chunks.next()
+    response.writeHead(200, { 'content-type': 'application/octet-stream' })
+    if (!first.done) response.write(first.value)
+    await pipeline({ [Symbol.asyncIterator]: () => chunks }, response)
+  } finally {
+    await chunks.return?.()
   }
-  response.end()
 }
 
-/** The bytes of a running cluster's snapshot. Rejects with its error, or with 'NotRunning' when it breaks off. */
-export async function* receiveSnapshot(socketPath: string): AsyncGenerator<Uint8Array, void, void> {
-  const unreachable = (error: unknown): CodedError => new CodedError('NotRunning', `Cannot reach the cluster: ${(error as Error).message}`)
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    open({ socketPath, path: '/store/snapshot' }, resolve)
-      .on('error', (error) => reject(unreachable(error)))
-      .end()
-  })
-  try {
-    if (response.statusCode === 200) return yield* response as AsyncIterable<Uint8Array>
-  } catch (error) {
-    throw unreachable(error)
-  }
-  let text = ''
-  for await (const chunk of response.setEncoding('utf8')) text += chunk
-  const { code, message } = JSON.parse(text) as { code: string; message: string }
-  throw new CodedError(code, message)
-}
+/** The bytes of a running cluster's snapshot. Throws its error, or 'NotRunning' when it is cut off. */
+export const receiveSnapshot = (socketPath: string): AsyncIterable<Uint8Array> =>
+  receive(socketPath, { method: 'GET', path: '/store/snapshot' })

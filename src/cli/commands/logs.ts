@@ -4,6 +4,7 @@ import type { JournalEntry, JournalQuery } from '../../index.js'
 import { sendCommand, streamCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { registrationOf } from '../registry.js'
+import { isCutOff } from '../socket-client.js'
 
 export interface LogsOptions extends JournalQuery {
   readonly name: string
@@ -16,7 +17,7 @@ export async function logs({ name, json, ...query }: LogsOptions): Promise<numbe
   try {
     for await (const entry of read(socket, query)) process.stdout.write(`${json ? JSON.stringify(entry) : format(entry)}\n`)
   } catch (error) {
-    if (!query.follow || (error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error
+    if (!query.follow || !isCutOff(error)) throw error
     process.stderr.write(`Cluster "${name}" stopped\n`)
   }
   return exitCodes.ok

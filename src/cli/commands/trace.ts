@@ -8,10 +8,10 @@ import { renderTrace, type TraceFormat, writeText } from '../../trace/drivers/sa
 import type { TraceFile } from '../../trace/event.js'
 import { parseTrace } from '../../trace/file.js'
 import { keepTrace } from '../../trace/recorder.js'
-import { receiveText } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
 import { find } from '../registry.js'
+import { receiveText } from '../socket-client.js'
 import { planOf } from './sim.js'
 
 export interface TraceExportOptions {
@@ -87,7 +87,9 @@ async function recordCluster(name: string, durationMs: number): Promise<TraceFil
   const registration = await find(name)
   if (!registration) throw new CodedError('NotRunning', `Cannot record cluster "${name}": it is not running`)
   process.stderr.write(`Recording cluster "${name}" for ${durationMs / 1000} s\n`)
-  return parseTrace(await receiveText(registration.socket, `/trace?ms=${durationMs}`, durationMs + 10_000))
+  return parseTrace(
+    await receiveText(registration.socket, { method: 'GET', path: `/trace?ms=${durationMs}`, timeoutMs: durationMs + 10_000 }),
+  )
 }
 
 async function readTrace(path: string): Promise<TraceFile> {

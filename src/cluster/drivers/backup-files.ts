@@ -15,7 +15,8 @@ export async function writeSnapshot(path: string, chunks: AsyncIterable<Uint8Arr
   let bytes = 0
   try {
     for await (const chunk of chunks) {
-      await usable(file.write(chunk))
+      // Unlike write(), it fails if the disk takes only a part.
+      await usable(file.appendFile(chunk))
       bytes += chunk.length
     }
     await usable(file.sync())
