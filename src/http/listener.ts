@@ -53,6 +53,7 @@ export interface Incoming {
 export interface ByteDuplex {
   /** Resolves when there is room for more. Rejects when the peer is gone. */
   write(bytes: Uint8Array): Promise<void>
+  /** Throws if the connection breaks before the peer has ended its direction. */
   readonly received: AsyncIterable<Uint8Array>
   /** Ends this side's direction. */
   end(): void
@@ -84,6 +85,8 @@ export type Reply =
       readonly status: number
       readonly headers: Record<string, string | readonly string[]>
       readonly chunks: AsyncIterable<string | Uint8Array>
+      /** Complete after any chunk, like a watch. A closing server ends such a stream normally, and cuts any other. */
+      readonly isResumable?: boolean
     }
   /** No answer at all: the connection breaks. */
   | { readonly type: 'cut' }

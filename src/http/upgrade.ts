@@ -42,6 +42,14 @@ export function tunnel(socket: MessageSocket): ByteDuplex {
   return { write: (bytes) => socket.send(bytes), received: socket.received, end: () => socket.close(), destroy: () => socket.close(1011) }
 }
 
+/** For a WebSocket that only sends: unread messages would pause it, and hide the client's close. */
+export function ignoreInput(socket: MessageSocket): void {
+  const read = async (): Promise<void> => {
+    for await (const _message of socket.received);
+  }
+  read().catch(() => {})
+}
+
 /** Copies both directions until the server's has ended. */
 export async function splice(client: ByteDuplex, server: ByteDuplex): Promise<void> {
   void (async () => {

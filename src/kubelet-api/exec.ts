@@ -92,7 +92,7 @@ async function outputOf(io: Channels, stream: Stream<ExecDown, ExecUp>, wanted: 
       if (item.type === 'exit') return exitStatus(item.code, item.message)
       if (wanted[item.type]) await io.send(channel[item.type], item.bytes)
     }
-    return success
+    return internalError('the session ended without an exit code').status
   } catch (error) {
     return kubeletError(error).status
   }

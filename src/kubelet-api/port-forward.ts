@@ -82,6 +82,7 @@ async function carry(
         // Not earlier, so that the pod gets everything that the client sent.
         void stream.closed.then(whenGone(() => stream.close()))
       } catch {
+        // No error: kubectl stops forwarding altogether when one connection reports one.
         stream.close()
       }
     })()
@@ -133,12 +134,13 @@ async function runNumbered(socket: MessageSocket, ports: readonly number[], forw
       })
       for (const [i, port] of ports.entries())
         for (const channel of [2 * i, 2 * i + 1]) await io.send(channel, new Uint8Array([port & 255, port >> 8]))
-      void (async () => {
-        for await (const { type, channel, ...received } of io.receive) {
-          if (channel % 2 === 0 && type === 'data') await queues[channel / 2]?.put((received as { bytes: Uint8Array }).bytes)
-        }
+      const distribute = async (): Promise<void> => {
+        for await (const received of io.receive) if (received.type === 'data') await queues[received.channel / 2]?.put(received.bytes)
         for (const queue of queues) queue.end()
-      })()
+      }
+      distribute().catch((error: unknown) => {
+        for (const queue of queues) queue.end(error)
+      })
       await Promise.all(ports.map((port, i) => forward(port, queues[i] as ByteQueue, outlet(2 * i), outlet(2 * i + 1))))
     },
   })

@@ -15,6 +15,7 @@ import type { Registry } from '../../api/registry.js'
 import { unreachable } from '../../base/assert.js'
 import { messageOf } from '../../base/errors.js'
 import type { Incoming, Reply, Serve } from '../../http/listener.js'
+import { ignoreInput } from '../../http/upgrade.js'
 import type { Context } from '../../kernel/context.js'
 import type { AddonApis } from '../aggregation/addon-apis.js'
 import type { ExtensionServer } from '../aggregation/extension-server.js'
@@ -340,12 +341,13 @@ function listReply(answer: Extract<Answer, { type: 'list' }>, encoding: Encoding
 function watchReply(answer: Extract<Answer, { type: 'watch' }>, encoding: Encoding, incoming: Incoming, headers: Headers): Reply {
   const chunks = new EncodedWatch(answer, encoding)
   headers['content-type'] = watchContentType(encoding)
-  if (incoming.upgrade !== 'websocket') return { type: 'stream', status: 200, headers, chunks }
+  if (incoming.upgrade !== 'websocket') return { type: 'stream', status: 200, headers, chunks, isResumable: true }
   return {
     type: 'websocket',
     protocol: '',
     headers: {},
     async run(socket) {
+      ignoreInput(socket)
       for await (const chunk of chunks) for (const message of messagesOf(chunk, encoding)) await socket.send(message)
     },
   }

@@ -3,6 +3,7 @@ import { badRequest } from '../../api/meta/status.js'
 import { toBase64 } from '../../http/channels.js'
 import type { Incoming, MessageSocket, Reply } from '../../http/listener.js'
 import { offeredProtocols } from '../../http/negotiate.js'
+import { ignoreInput } from '../../http/upgrade.js'
 import { validExecParams } from '../../kubelet-api/exec.js'
 import { logOptionsOf } from '../../kubelet-api/logs.js'
 import type { Kubelets } from '../kubelets/kubelet.js'
@@ -34,6 +35,7 @@ function overWebSocket(bytes: AsyncIterable<Uint8Array>, incoming: Incoming): Re
   const protocol = ['binary.k8s.io', 'base64.binary.k8s.io'].find((one) => offered.includes(one)) ?? ''
   const encode = (chunk: Uint8Array): string | Uint8Array => (protocol === 'base64.binary.k8s.io' ? toBase64(chunk) : chunk)
   async function run(socket: MessageSocket): Promise<void> {
+    ignoreInput(socket)
     await socket.send(encode(new Uint8Array(0)))
     for await (const chunk of bytes) await socket.send(encode(chunk))
   }

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { resetSocket } from '../../kernel/drivers/reset-socket.js'
 import type { Stream } from '../../kernel/stream.js'
 import type { PortForward } from '../testing/port-forward.js'
 
@@ -16,7 +17,7 @@ export async function forwardPort(localPort: number, dial: Dial, stopping: Abort
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     sockets.add(socket)
     socket.on('error', () => socket.destroy()).once('close', () => sockets.delete(socket))
-    relay(socket, dial).catch(() => socket.destroy())
+    relay(socket, dial).catch(() => resetSocket(socket))
   })
   try {
     await once(server.listen(localPort, '127.0.0.1'), 'listening')

@@ -1,5 +1,6 @@
 /** A Node stream as a ByteDuplex. */
 import type { Duplex } from 'node:stream'
+import { CodedError } from '../../base/errors.js'
 import type { ByteDuplex } from '../listener.js'
 
 export function duplexOf(socket: Duplex): ByteDuplex {
@@ -10,8 +11,8 @@ export function duplexOf(socket: Duplex): ByteDuplex {
     received: receivedFrom(
       (push, end) => {
         socket.on('data', push)
-        socket.on('end', end)
-        socket.on('close', end)
+        socket.on('end', () => end())
+        socket.on('close', () => end(new CodedError('RequestFailed', `the connection broke: ${socket.errored?.message ?? 'closed'}`)))
       },
       () => socket.pause(),
       () => socket.resume(),
@@ -24,18 +25,22 @@ export function duplexOf(socket: Duplex): ByteDuplex {
 /** Chunks waiting to be read before the source is paused. */
 const unreadChunksMax = 64
 
-/** What a source pushes, as an iterable that pauses it while the reader is behind. */
+/**
+ * What a source pushes, as an iterable that pauses it while the reader is behind. The first end() counts. Once the reader has left,
+ * input is dropped, because a paused socket would never see its peer close.
+ */
 export function receivedFrom(
-  start: (push: (bytes: Uint8Array) => void, end: () => void) => void,
+  start: (push: (bytes: Uint8Array) => void, end: (error?: Error) => void) => void,
   pause: () => void,
   resume: () => void,
 ): AsyncIterable<Uint8Array> {
   const unread: Uint8Array[] = []
-  let ended = false
+  let ended: { readonly error: Error | undefined } | undefined
   let paused = false
   let wake: (() => void) | undefined
   start(
     (bytes) => {
+      if (ended) return
       unread.push(bytes)
       if (unread.length >= unreadChunksMax && !paused) {
         paused = true
@@ -43,23 +48,30 @@ export function receivedFrom(
       }
       wake?.()
     },
-    () => {
-      ended = true
+    (error) => {
+      ended ??= { error }
       wake?.()
     },
   )
   return {
     async *[Symbol.asyncIterator]() {
-      for (;;) {
-        const bytes = unread.shift()
-        if (bytes) {
-          if (paused && unread.length === 0) {
-            paused = false
-            resume()
-          }
-          yield bytes
-        } else if (ended) return
-        else await new Promise<void>((resolve) => (wake = resolve))
+      try {
+        for (;;) {
+          const bytes = unread.shift()
+          if (bytes) {
+            if (paused && unread.length === 0) {
+              paused = false
+              resume()
+            }
+            yield bytes
+          } else if (ended?.error) throw ended.error
+          else if (ended) return
+          else await new Promise<void>((resolve) => (wake = resolve))
+        }
+      } finally {
+        ended ??= { error: undefined }
+        unread.length = 0
+        resume()
       }
     },
   }

@@ -4,7 +4,8 @@ import type { CreateHeaderCompression } from '../listener.js'
 
 export const createHeaderCompression: CreateHeaderCompression = (dictionary) => {
   const deflate = createDeflate({ dictionary })
-  const inflate = createInflate({ dictionary })
+  // through() reports the error.
+  const inflate = createInflate({ dictionary }).on('error', () => {})
   return {
     compress: inTurn((bytes) => through(deflate, bytes)),
     decompress: inTurn((bytes) => through(inflate, bytes)),

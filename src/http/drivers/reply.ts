@@ -49,7 +49,7 @@ function end(outlet: Outlet, status: number, headers: Headers, body: string | Ui
 function sendFeed(
   incoming: Incoming,
   outlet: Outlet,
-  { status, headers, chunks }: Extract<Reply, { type: 'stream' }> & { readonly chunks: Feed<string | Uint8Array> },
+  { status, headers, chunks, isResumable }: Extract<Reply, { type: 'stream' }> & { readonly chunks: Feed<string | Uint8Array> },
   closing: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve) => {
@@ -68,7 +68,7 @@ function sendFeed(
       try {
         for (let sent = 0; ; sent++) {
           if (sent === chunksPerTurn) return wake()
-          if (closing.aborted) return end('finish')
+          if (closing.aborted) return end(isResumable ? 'finish' : 'cut')
           if (incoming.signal.aborted) return end('cut')
           const next = chunks.take(wake)
           if (next === later) return
@@ -102,7 +102,7 @@ function together(send: () => void): void {
 async function sendStream(
   incoming: Incoming,
   outlet: Outlet,
-  { status, headers, chunks }: Extract<Reply, { type: 'stream' }>,
+  { status, headers, chunks, isResumable }: Extract<Reply, { type: 'stream' }>,
   closing: AbortSignal,
 ): Promise<void> {
   const iterator = chunks[Symbol.asyncIterator]()
@@ -135,7 +135,7 @@ async function sendStream(
   incoming.abort()
   // A generator that waits for its source is freed by the signal; nobody waits for it here.
   abandon(iterator)
-  if (closing.aborted) outlet.finish()
+  if (closing.aborted && isResumable) outlet.finish()
   else outlet.cut()
 }
 

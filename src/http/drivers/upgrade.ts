@@ -9,7 +9,7 @@ import type { Incoming, Reply, Serve } from '../listener.js'
 import { duplexOf } from './byte-duplex.js'
 import { outletOf } from './outlet.js'
 import { ownTurn } from './own-turn.js'
-import { sendReply } from './reply.js'
+import { discard, sendReply } from './reply.js'
 import { messageSocket } from './websocket.js'
 
 export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (request: IncomingMessage) => Incoming) {
@@ -26,31 +26,39 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
     for (const [name, value] of Object.entries(chosen.get(request)?.headers ?? {}))
       for (const one of [value].flat()) lines.push(`${name}: ${one}`)
   })
-  return {
-    async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-      socket.on('error', () => socket.destroy())
-      const incoming = incomingOf(request)
-      await ownTurn()
-      const reply = await serve(incoming)
-      if (socket.destroyed) return
-      switch (reply.type) {
-        case 'websocket':
-          chosen.set(request, reply)
-          return sockets.handleUpgrade(request, socket, head, (websocket) => void runWebSocket(websocket, reply))
-        case 'raw':
-          socket.write(`HTTP/1.1 101 ${STATUS_CODES[101]}\r\n${headerLines(reply.headers)}\r\n`)
-          if (head.length > 0) socket.unshift(head)
-          return runRaw(socket, reply)
-        default: {
-          const response = new ServerResponse(request)
-          response.assignSocket(socket as Socket)
-          response.shouldKeepAlive = false
-          response.once('finish', () => socket.end())
-          return sendReply(incoming, outletOf(response), reply, closing)
-        }
-      }
-    },
+  async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+    const incoming = incomingOf(request)
+    // As for any other request, a client that ends its side before the response is gone.
+    const leave = (): void => void socket.destroy()
+    socket.on('error', leave).once('end', leave)
+    await ownTurn()
+    const reply = await serve(incoming)
+    if (socket.destroyed) return discard(reply)
+    switch (reply.type) {
+      case 'websocket':
+        socket.off('end', leave)
+        chosen.set(request, reply)
+        return sockets.handleUpgrade(request, socket, head, (websocket) => void runWebSocket(websocket, reply))
+      case 'raw':
+        socket.off('end', leave).write(`HTTP/1.1 101 ${STATUS_CODES[101]}\r\n${headerLines(reply.headers)}\r\n`)
+        if (head.length > 0) socket.unshift(head)
+        return runRaw(socket, reply)
+      default:
+        return sendReply(incoming, outletOf(responseOn(request, socket as Socket)), reply, closing)
+    }
   }
+  return {
+    upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => upgrade(request, socket, head).catch(() => socket.destroy()),
+  }
+}
+
+/** An ordinary response on a socket that node:http has let go of. */
+function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
+  const response = new ServerResponse(request).on('error', () => {})
+  response.assignSocket(socket)
+  response.shouldKeepAlive = false
+  socket.on('drain', () => response.emit('drain')).resume()
+  return response.once('finish', () => socket.end())
 }
 
 async function runWebSocket(websocket: WebSocket, { protocol, run }: Extract<Reply, { type: 'websocket' }>): Promise<void> {

@@ -46,8 +46,8 @@ export async function serveConnection(connection: Connection, stream: Stream<Chu
     for await (const { bytes } of stream) await connection.write(bytes)
     connection.end()
   })().catch(() => connection.close())
-  // A pod may ignore the half-close and stay silent.
-  void Promise.all([up, stream.closed]).then(() => connection.close())
+  // A pod may ignore the half-close and stay silent. After a failure, nothing waits for a pod that does not read.
+  void stream.closed.then(({ error }) => (error ? undefined : up)).then(() => connection.close())
   try {
     for await (const bytes of connection.input) await stream.send({ bytes: new Uint8Array(bytes) })
     stream.end()
@@ -111,7 +111,9 @@ async function serveSession(
   void stream.closed.then(() => session.close())
   for await (const item of session.output) {
     if ((item.type === 'stdout' && !stdout) || (item.type === 'stderr' && (!stderr || tty))) continue
-    await stream.send(item.type === 'exit' && exitCode !== undefined ? { type: 'exit', code: exitCode } : item)
+    await stream.send(
+      item.type === 'exit' && exitCode !== undefined && item.message === undefined ? { type: 'exit', code: exitCode } : item,
+    )
   }
   stream.end()
   stream.close()

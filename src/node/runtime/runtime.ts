@@ -322,6 +322,7 @@ export interface Session {
 
 /** A byte connection to a port of a pod. */
 export interface Connection {
+  /** Throws a CodedError if the connection breaks or is closed before the peer has ended it. */
   readonly input: AsyncIterable<Uint8Array>
   write(bytes: Uint8Array): Promise<void>
   end(): void

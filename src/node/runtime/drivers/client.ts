@@ -3,9 +3,9 @@
  * answers, calls fail as RuntimeDown, and 'up' tells the kubelet to look again at what is there.
  */
 import { connect, type Socket } from 'node:net'
-import { CodedError, fromWire, type WireError } from '../../../base/errors.js'
+import { CodedError, fromWire, messageOf, type WireError } from '../../../base/errors.js'
 import type { Connection, ExecOptions, Runtime, RuntimeEvent, Session, SessionOutput } from '../runtime.js'
-import { type Hello, readFrames, sendFrame } from './frames.js'
+import { encodeFrame, type Hello, readFrames, sendFrame } from './frames.js'
 import { removeLogs } from './log-file.js'
 import { readLogFile } from './log-reader.js'
 
@@ -139,10 +139,8 @@ async function openSession(path: string, hello: Hello): Promise<Session> {
   sendFrame(socket, hello)
   return {
     output: sessionOutput(socket),
-    write: async (bytes) => {
-      if (!sendFrame(socket, { type: 'stdin' }, bytes))
-        await new Promise<void>((resolve) => socket.once('drain', resolve).once('close', () => resolve()))
-    },
+    // The output reports a lost connection.
+    write: (bytes) => new Promise((resolve) => socket.write(encodeFrame({ type: 'stdin' }, bytes), () => resolve())),
     end: () => void sendFrame(socket, { type: 'stdin-end' }),
     resize: (width, height) => void sendFrame(socket, { type: 'resize', width, height }),
     close: () => void socket.destroy(),
@@ -197,12 +195,21 @@ export async function dialTcp(host: string, port: number, tls: boolean): Promise
 export function connectionOf(socket: Socket): Connection {
   socket.on('error', () => {})
   return {
-    input: socket as AsyncIterable<Uint8Array>,
+    input: inputOf(socket),
     write: (bytes) =>
       new Promise((resolve, reject) =>
         socket.write(bytes, (error) => (error ? reject(new CodedError('ActorDown', error.message)) : resolve())),
       ),
     end: () => void socket.end(),
     close: () => void socket.destroy(),
+  }
+}
+
+/** The end of the input leaves the other direction open. */
+async function* inputOf(socket: Socket): AsyncGenerator<Uint8Array> {
+  try {
+    yield* socket.iterator({ destroyOnReturn: false })
+  } catch (cause) {
+    throw new CodedError('ActorDown', `the connection to the pod broke: ${messageOf(cause)}`, { cause })
   }
 }

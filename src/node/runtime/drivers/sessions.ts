@@ -4,10 +4,12 @@ import type { Readable } from 'node:stream'
 import { messageOf } from '../../../base/errors.js'
 import type { ExecResult } from '../runtime.js'
 import type { ContainerTable } from './container-table.js'
-import { type Frame, type Hello, sendFrame } from './frames.js'
+import { encodeFrame, type Frame, type Hello, sendFrame } from './frames.js'
 import { exitOf, outputClosed } from './processes.js'
 
 type Receiver = (frame: Frame) => void
+
+const attachBacklogBytesMax = 16 * 1024 * 1024
 
 /** Serves an exec or attach connection. Returns the handler for the frames that follow the hello. */
 export function serveSession(hello: Extract<Hello, { type: 'exec' | 'attach' }>, socket: Socket, containers: ContainerTable): Receiver {
@@ -68,14 +70,18 @@ function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, 
   const entry = containers.running(hello.container)
   const stdin = hello.stdin ? entry.process?.stdin : undefined
   const onData = (stream: 'stdout' | 'stderr', chunk: Buffer) => {
-    // A reader that cannot keep up is let go rather than let hold up the container and its log.
-    if (socket.writableLength > 16 * 1024 * 1024) socket.destroy()
+    // A slow reader must not hold up the container and its log.
+    if (socket.writableLength > attachBacklogBytesMax) detach({ code: 137, message: 'the client read the output too slowly' })
     else sendFrame(socket, { type: stream }, chunk)
   }
-  const onEnd = () => {
+  const detach = (exit: { code: number; message?: string }) => {
     entry.output.off('data', onData).off('end', onEnd)
-    sendFrame(socket, { type: 'exit', code: entry.state.type === 'exited' ? entry.state.code : 0 })
-    socket.end()
+    if (!socket.writableEnded) socket.resume().end(encodeFrame({ type: 'exit', ...exit }))
+  }
+  const onEnd = () => detach({ code: entry.state.type === 'exited' ? entry.state.code : 0 })
+  const resume = () => socket.resume()
+  const writeInput = (bytes: Buffer) => {
+    if (stdin?.writable && !socket.writableEnded && !stdin.write(bytes, resume)) socket.pause()
   }
   entry.output.on('data', onData)
   entry.output.once('end', onEnd)
@@ -85,7 +91,7 @@ function serveAttach(hello: Extract<Hello, { type: 'attach' }>, socket: Socket, 
     if (hello.stdin && entry.config.stdinOnce) stdin?.end()
   })
   return ({ header, payload }) => {
-    if (header['type'] === 'stdin') stdin?.write(payload)
+    if (header['type'] === 'stdin') writeInput(payload)
     else if (header['type'] === 'stdin-end' && entry.config.stdinOnce) stdin?.end()
     // The container's input stays open for the next client, so the end of this client's input detaches it, as under containerd.
     else if (header['type'] === 'stdin-end' && hello.stdin) onEnd()
