@@ -120,7 +120,8 @@ async function compile(source) {
 
 /** A thread loads one bundle, with V8's cached code, several times faster than a hundred modules. */
 async function bundleProgram(source) {
-  const { codeFileOf, writeCode } = await import('./dist/src/kernel/thread/bundle.js')
+  const { writeCode } = await import('./dist/src/kernel/thread/bundle.js')
+  const { codeFileOf } = await import('./dist/src/kernel/thread/code-cache.js')
   const target = outputOf(source, '.cjs')
   const isActor = dirname(source) === 'actors'
   if (modifiedAt(target) >= newest && (!isActor || existsSync(codeFileOf(target)))) return

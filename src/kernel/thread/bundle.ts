@@ -1,27 +1,17 @@
 /**
  * Runs an entry's bundle with the code that V8 made of it at build time: a cluster starts two dozen threads, and compiling takes each of them
- * ten times as long as reading that. Where there is no such code, or another V8 made it, the bundle is compiled as ever.
+ * ten times as long as reading that. Without a usable cache, the bundle is compiled.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { becomeCarrier } from './carrier.js'
-
-/** Beside the bundle. V8 itself compares no more of the source than its length: the build removes this before it writes the bundle anew. */
-export const codeFileOf = (bundle: string): string => `${bundle}.code`
+import { readCodeCache, writeCodeCache } from './code-cache.js'
 
 /** Whether an entry is a bundle and not a module. */
 export const isBundle = (entry: string): boolean => entry.endsWith('.cjs')
-
-function readCode(bundle: string): Buffer | undefined {
-  try {
-    return readFileSync(codeFileOf(bundle))
-  } catch {
-    return undefined
-  }
-}
 
 /**
  * As around every CommonJS module, with one parameter more: code that is run this way cannot import(), so the build has written
@@ -31,8 +21,9 @@ const wrapped = (code: string): string => `(function (exports, require, module, 
 
 /** Runs this file as a CommonJS module. */
 export function runBundle(file: string): Script {
-  const cachedData = readCode(file)
-  const script = new Script(wrapped(readFileSync(file, 'utf8')), { filename: file, ...(cachedData ? { cachedData } : {}) })
+  const source = readFileSync(file)
+  const cachedData = readCodeCache(file, source)
+  const script = new Script(wrapped(source.toString()), { filename: file, ...(cachedData ? { cachedData } : {}) })
   const module = { exports: {} }
   const importModule = (specifier: string) => import(specifier)
   script.runInThisContext()(module.exports, createRequire(file), module, file, dirname(file), importModule)
@@ -48,5 +39,5 @@ export async function runEntry(entry: string): Promise<void> {
 /** For the build: writes what V8 makes of the bundle, and of the functions that run while it is loaded. No actor starts. */
 export function writeCode(file: string): void {
   becomeCarrier(() => {})
-  writeFileSync(codeFileOf(file), runBundle(file).createCachedData())
+  writeCodeCache(file, runBundle(file).createCachedData())
 }
