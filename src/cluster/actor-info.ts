@@ -32,6 +32,9 @@ export interface ActorInfo {
   readonly details?: unknown
 }
 
+/** A proxy always has these fields. Without a thread it serves no address. */
+const dormantProxyDetails = { shared: false, listening: 0, connections: 0 }
+
 /** One entry for each actor, in the order of the tree. */
 export async function describeActors(supervisor: Supervisor | undefined): Promise<ActorInfo[]> {
   if (!supervisor) return []
@@ -60,6 +63,7 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
       ? { mailbox: health.mailbox, handled: health.handled, deadLetters: sum(health.deadLetters), heapBytes: health.heapBytes }
       : {}),
     ...(node.dormant ? { dormant: true, mailbox: 0, handled: 0, deadLetters: 0, heapBytes: 0, externalBytes: 0, load: 0 } : {}),
+    ...(node.dormant && node.role === 'proxy' ? { details: dormantProxyDetails } : {}),
     ...(health?.problems ? { problems: health.problems } : {}),
     ...(usage ? { load: usage.eventLoopUtilization, externalBytes: usage.externalBytes } : {}),
     ...(node.degraded ? { degraded: node.degraded } : {}),
