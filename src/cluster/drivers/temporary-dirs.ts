@@ -2,6 +2,7 @@
 import { lstat, readdir, readFile, readlink, realpath, rm, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { readMounts } from '../../kernel/drivers/mounts.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { isLocked } from './directory-lock.js'
 import { isAlive, startOf } from './process-identity.js'
@@ -38,14 +39,9 @@ async function removeIfAbandoned(dir: string): Promise<void> {
   if (!stat.isDirectory() || stat.uid !== (process.getuid?.() ?? stat.uid)) return
   const { path, scope, pid, start } = JSON.parse(await readFile(join(dir, markerName), 'utf8')) as Marker
   if (path !== (await realpath(dir)) || scope !== (await pidScope())) return
-  if (!Number.isInteger(pid) || isAlive(pid, start) || (await isLocked(dir)) || (await hasMounts(path))) return
+  const hasMounts = readMounts().some((mount) => `${mount.path}/`.startsWith(`${path}/`))
+  if (!Number.isInteger(pid) || isAlive(pid, start) || (await isLocked(dir)) || hasMounts) return
   // The marker goes last, so that the next sweep finishes an interrupted one.
   for (const name of await readdir(dir)) if (name !== markerName) await removeTree(join(dir, name))
   await removeTree(dir)
-}
-
-/** A removal would descend into a mounted volume. */
-async function hasMounts(path: string): Promise<boolean> {
-  const mounts = await readFile('/proc/self/mountinfo', 'utf8').catch(() => '')
-  return mounts.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8))).includes(` ${path}`)
 }

@@ -5,11 +5,12 @@
 import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { readdir, realpath, rm } from 'node:fs/promises'
 import { userInfo } from 'node:os'
-import { resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { findTool } from './host-tools.js'
+import { readMounts } from './mounts.js'
 
 export interface IdRange {
   readonly start: number
@@ -89,8 +90,25 @@ function writeMap(tool: string, child: ChildProcess, own: number, ranges: readon
   execFileSync(findTool(tool) ?? tool, args.map(String), { stdio: 'pipe', encoding: 'utf8' })
 }
 
-/** Removes a directory tree, including files that rootless containers created under other ids. A missing path is no error. */
+/**
+ * Removes a directory tree, including files that rootless containers created under other ids. A missing path is no error. Symbolic links
+ * are not followed. A file system that is mounted below the path is kept, and the call rejects after it has removed the rest.
+ */
 export async function removeTree(path: string): Promise<void> {
+  const parent = await realpath(dirname(resolve(path))).catch(() => dirname(resolve(path)))
+  const real = join(parent, basename(resolve(path)))
+  const mounted = readMounts().flatMap((mount) => (mount.path.startsWith(`${real}/`) ? [mount.path] : []))
+  await removeExcept(real, mounted)
+  if (mounted.length > 0) throw new Error(`Cannot remove "${path}": a file system is mounted at "${mounted[0]}"`)
+}
+
+async function removeExcept(path: string, kept: readonly string[]): Promise<void> {
+  if (kept.includes(path)) return
+  if (!kept.some((one) => one.startsWith(`${path}/`))) return removeAll(path)
+  for (const name of await readdir(path)) await removeExcept(join(path, name), kept)
+}
+
+async function removeAll(path: string): Promise<void> {
   try {
     await rm(path, { recursive: true, force: true, maxRetries: 3, retryDelay: 50 })
   } catch (error) {

@@ -1,32 +1,16 @@
-/** Reads and changes the mounts of this process's mount namespace. */
+/** Changes the mounts of this process's mount namespace. */
 import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { readMounts } from '../../../kernel/drivers/mounts.js'
 import type { MemoryOptions } from '../runtime.js'
-
-export interface HostMount {
-  readonly path: string
-  readonly type: string
-  readonly flags: readonly string[]
-}
 
 /** Runs a system program. Rejects with its error output. */
 export function runTool(program: string, ...args: string[]): Promise<void> {
   return new Promise((resolve, reject) => {
     execFile(program, args, (error, _, stderr) => (error ? reject(new Error(stderr.trim() || error.message)) : resolve()))
   })
-}
-
-/** Outermost first. */
-export function readMounts(): HostMount[] {
-  const decode = (path: string) => path.replace(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)))
-  return readFileSync('/proc/self/mounts', 'utf8')
-    .trim()
-    .split('\n')
-    .map((line) => line.split(' '))
-    .map(([, path = '', type = '', flags = '']) => ({ path: decode(path), type, flags: flags.split(',') }))
-    .sort((a, b) => a.path.length - b.path.length)
 }
 
 /** Implements Runtime.mountMemory. fsGroup is applied later. */

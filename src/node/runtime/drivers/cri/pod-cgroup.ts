@@ -1,9 +1,9 @@
 /** CRI leaves a pod's cgroup to the kubelet. The runtime creates the containers' groups below it. */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
+import { readMounts } from '../../../../kernel/drivers/mounts.js'
 import type { ContainerResources } from '../../runtime.js'
 import { configureParentGroup, findHierarchy } from '../cgroups.js'
-import { readMounts } from '../mount-points.js'
 import { removeGroup } from '../stragglers.js'
 import type { CriInfo } from './info.js'
 

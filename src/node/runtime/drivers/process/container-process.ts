@@ -17,6 +17,7 @@ import { spawnWithPipes } from '../pipes.js'
 import { type ContainerProcess, defaultCapabilities, descendants, exitOf, send } from '../processes.js'
 import { quoted } from '../shell.js'
 import { hostPath, type Level } from './level.js'
+import type { Rootfs } from './rootfs.js'
 import { type Sysctls, sysctlCommands } from './sysctls.js'
 
 export interface ProcessSpec {
@@ -34,7 +35,7 @@ export interface ProcessSpec {
   /** ns only: a process whose PID and IPC namespaces the container joins. */
   readonly sharesWith?: number | undefined
   /** ns only. */
-  readonly rootfs?: { readonly root: string; readonly fstab: string }
+  readonly rootfs?: Rootfs
 }
 
 /**
@@ -47,8 +48,9 @@ const parent = 'exec 4>&2 2>/dev/null; (exec "$0" "$@" 2>&4 4>&-); exit $?'
  * Sets the scene inside the new namespaces, reports on descriptor 3, and becomes the program. It has started once its root is its own: a command that
  * enters before that would see the machine's files.
  */
-const setup = (sysctls: Sysctls | undefined) => `root=$0; mount=$1; chroot=$2; fstab=$3; hostname=$4; name=$5; cwd=$6; shift 6
-"$mount" -a -T "$fstab" >&3 2>&3 || exit 125
+const setup = (sysctls: Sysctls | undefined) => `root=$0; mount=$1; chroot=$2; fstab=$3; overlays=$4; hostname=$5; name=$6; cwd=$7; shift 7
+[ -z "$overlays" ] || overlays=$(cd "\${overlays%/*}" && exec "$mount" -a -T "$overlays" 2>&1)
+"$mount" -a -T "$fstab" >&3 2>&3 || { echo "$overlays" >&3; exit 125; }
 ${sysctlCommands(sysctls, '"$root"/proc')}[ -z "$hostname" ] || "$hostname" "$name" 2>/dev/null
 exec "$chroot" "$root" /bin/sh -c 'echo started >&3; exec 3>&-; cd "$0" && exec "$@"' "$cwd" "$@"`
 
@@ -74,6 +76,7 @@ export async function startProcess(spec: ProcessSpec, level: Level): Promise<Con
         tool('mount'),
         tool('chroot'),
         spec.rootfs.fstab,
+        spec.rootfs.overlays ?? '',
       ]
     : []
   const scene = spec.rootfs ? [level.tools['hostname'] ?? '', spec.hostname, spec.cwd] : []

@@ -19,7 +19,7 @@ import { enterProcess, isShellName, type ProcessSpec, resizeTerminal, startPause
 import { imageMount } from './image-volume.js'
 import { findApplet, findProgram, hostPath, imageHost, type Level } from './level.js'
 import { builtInCommand, fileOf, programFile } from './programs.js'
-import { prepareRootfs } from './rootfs.js'
+import { prepareRootfs, type Rootfs } from './rootfs.js'
 import { checkSysctls } from './sysctls.js'
 
 export interface ContainersOptions {
@@ -155,8 +155,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     if (group) entry.group = group
     const rootfs = level.name === 'ns' ? this.rootfsOf(entry, messageFile) : undefined
     const cwd = config.workingDir || (rootfs ? '/' : entry.directory)
-    if (rootfs && !existsSync(cwd))
-      mkdirSync(join(level.root === 'overlay' ? join(entry.directory, 'upper') : rootfs.root, cwd), { recursive: true })
+    if (rootfs && !existsSync(cwd)) mkdirSync(rootfs.writablePlace(cwd), { recursive: true })
     const spec: ProcessSpec = {
       argv,
       env,
@@ -228,7 +227,7 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
     return name === 'ns' ? '/run/home' : home
   }
 
-  private rootfsOf(entry: ContainerEntry, messageFile: string): { root: string; fstab: string } {
+  private rootfsOf(entry: ContainerEntry, messageFile: string): Rootfs {
     const { config, sandbox, directory } = entry
     const file = (hostPath: string | undefined, containerPath: string) =>
       hostPath && !config.mounts.some((mount) => mount.containerPath === containerPath)
@@ -261,16 +260,18 @@ export class Containers extends ContainerTable<ProcessEntry, ProcessSandbox> {
   }
 
   /** Whether the container will find this program: on its PATH, or at its path on the host or in a volume. */
-  private visible(entry: ContainerEntry, program: string): boolean {
+  private visible(entry: ProcessEntry, program: string): boolean {
     const path = entry.config.env.find(({ name }) => name === 'PATH')?.value ?? hostPath()
     if (!program.startsWith('/')) return program.includes('/') || findProgram(program, path) !== undefined
     if (program.startsWith(`${programsInside}/`) || findImage(entry.config.image)?.files?.[program] || findProgram(program, path))
       return true
+    const rootfs = entry.spec?.rootfs
     return (
       entry.config.mounts.some(
         ({ containerPath, hostPath: source }) =>
           program.startsWith(`${containerPath}/`) && existsSync(join(source, program.slice(containerPath.length))),
-      ) || existsSync(join(entry.directory, 'upper', program))
+      ) ||
+      (rootfs !== undefined && existsSync(rootfs.writablePlace(program)))
     )
   }
 }

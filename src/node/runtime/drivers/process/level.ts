@@ -122,13 +122,16 @@ function mountNamespace(pid: number | 'self'): string {
 function overlayWorks(directory: string, tools: Readonly<Record<string, string>>, unshare: readonly string[]): boolean {
   const trial = join(directory, 'overlay-trial')
   try {
-    for (const name of ['upper', 'work', 'root']) mkdirSync(join(trial, name), { recursive: true })
-    const options = `lowerdir=/,upperdir=${trial}/upper,workdir=${trial}/work`
-    writeFileSync(join(trial, 'fstab'), `overlay ${trial}/root overlay ${options} 0 0\n`)
+    for (const name of ['upper', 'work', 'merged']) mkdirSync(join(trial, name), { recursive: true })
+    writeFileSync(join(trial, 'fstab'), 'overlay merged overlay lowerdir=/,upperdir=upper,workdir=work 0 0\n')
     execFileSync(
       tools['unshare'] as string,
-      [...unshare, '-f', tools['sh'] as string, '-c', `mount -a -T ${trial}/fstab && test -x ${trial}/root/bin/sh`],
-      { timeout: 5000, stdio: 'ignore' },
+      [...unshare, '-f', tools['sh'] as string, '-c', 'mount -a -T ./fstab && test -d merged/proc'],
+      {
+        cwd: trial,
+        timeout: 60_000,
+        stdio: 'ignore',
+      },
     )
     return true
   } catch {

@@ -2,12 +2,12 @@
  * A container's view of the file system at level ns: the host's programs and libraries, its own /tmp, /run and /dev, and
  * its volumes at their paths, whether or not the host has such a path.
  *
- * As root the view is an overlay over the host's root: nothing a container writes reaches the host. In a user namespace the
+ * As root the view is made of overlays (overlays.ts): nothing a container writes reaches the host. In a user namespace the
  * kernel refuses such an overlay (submounts are locked), so a root directory is put together from binds of the host's
  * directories; what its user may write on the host, the container may write too.
  *
- * Everything is prepared here as files: directories for mount points, and one table in fstab's format that a single
- * `mount -a` works off in order inside the container's mount namespace.
+ * Everything is prepared here as files: directories for mount points, and tables in fstab's format that `mount -a` works off in order
+ * inside the container's mount namespace.
  */
 import {
   chmodSync,
@@ -28,9 +28,10 @@ import {
 import { basename, dirname, join } from 'node:path'
 import type { Mount } from '../../runtime.js'
 import { emptyPlaces } from './image-volume.js'
+import { type AddMount, addOverlays } from './overlays.js'
 
 export interface RootfsOptions {
-  /** The container's own directory; root/, upper/, work/, fresh/ are made in it. */
+  /** The container's own directory; the root and its layers are made in it. */
   readonly directory: string
   readonly kind: 'overlay' | 'assembled'
   readonly readOnly: boolean
@@ -46,6 +47,10 @@ export interface RootfsOptions {
 export interface Rootfs {
   readonly root: string
   readonly fstab: string
+  /** The table to mount before `fstab`, from its own directory. Its entries may fail. */
+  readonly overlays: string | undefined
+  /** Where a file that the container writes at this path is kept, outside its volumes. */
+  writablePlace(path: string): string
 }
 
 /** Directories every container has for itself, whatever the host has there. */
@@ -56,14 +61,19 @@ const devices = ['null', 'zero', 'full', 'random', 'urandom', 'tty']
 export function prepareRootfs(options: RootfsOptions): Rootfs {
   const { directory, kind } = options
   const root = join(directory, 'root')
-  const upper = kind === 'overlay' ? join(directory, 'upper') : root
-  for (const path of [root, upper, join(directory, 'work'), join(directory, 'empty')]) mkdirSync(path, { recursive: true })
-  const table: string[] = []
-  const add = (source: string, target: string, type: string, flags: string) =>
-    table.push(`${escapeField(source)} ${escapeField(join(root, target))} ${type} ${flags} 0 0`)
+  for (const path of [root, join(directory, 'empty')]) mkdirSync(path, { recursive: true })
+  const [table, overlayTable]: [string[], string[]] = [[], []]
+  const addTo =
+    (lines: string[]): AddMount =>
+    (source, target, type, flags) =>
+      lines.push(`${escapeField(source)} ${escapeField(join(root, target))} ${type} ${flags} 0 0\n`)
+  const add = addTo(table)
   // For the mounts that make up the root file system, as opposed to volumes and /dev.
-  const addToRoot: typeof add = (source, target, type, flags) =>
-    add(source, target, type, options.readOnly && target !== '/dev' ? `${flags},ro` : flags)
+  const rootMounts =
+    (lines: string[]): AddMount =>
+    (source, target, type, flags) =>
+      addTo(lines)(source, target, type, options.readOnly && target !== '/dev' ? `${flags},ro` : flags)
+  const addToRoot = rootMounts(table)
 
   const imageFiles = Object.entries(options.files).map(([containerPath, hostPath]): Mount => ({ hostPath, containerPath, readOnly: false }))
   // The volumes' places by real path, outermost first, so that one may lie in another.
@@ -71,12 +81,12 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
     .map((mount) => ({ ...mount, target: resolveOnHost(mount.containerPath), isFile: !statSync(mount.hostPath).isDirectory() }))
     .sort((a, b) => a.target.split('/').length - b.target.split('/').length)
 
-  if (kind === 'overlay') {
-    table.push(
-      `overlay ${escapeField(root)} overlay lowerdir=/,upperdir=${escapeField(upper)},workdir=${escapeField(join(directory, 'work'))}${options.readOnly ? ',ro' : ''} 0 0`,
-    )
-    for (const path of hostSubmounts(options.hidden)) addToRoot(path, path, 'none', 'rbind')
-  } else {
+  const hidden = options.hidden.filter((path) => existsSync(path)).map((path) => realpathSync(path))
+  const upperOf =
+    kind === 'overlay'
+      ? addOverlays(directory, ['/proc', '/sys', ...fresh, ...hidden], rootMounts(overlayTable))
+      : (path: string) => join(root, path)
+  if (kind === 'assembled') {
     if (options.readOnly) addToRoot(root, '.', 'none', 'bind')
     assemble(
       '/',
@@ -86,32 +96,30 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
     )
   }
 
-  if (kind === 'overlay') for (const { hostPath, containerPath } of imageFiles) copyFileSync(hostPath, join(upper, containerPath))
+  if (kind === 'overlay') for (const { hostPath, containerPath } of imageFiles) copyFileSync(hostPath, upperOf(containerPath))
   if (kind === 'overlay' && options.shell) {
-    const place = join(upper, realpathSync('/bin'))
+    const place = upperOf(realpathSync('/bin'))
     mkdirSync(place, { recursive: true })
     symlinkSync(options.shell, join(place, 'sh'))
   }
   for (const path of fresh) {
-    mkdirSync(join(upper, path), { recursive: true })
+    mkdirSync(upperOf(path), { recursive: true })
     mkdirSync(join(directory, 'fresh', path), { recursive: true })
     addToRoot(join(directory, 'fresh', path), path, 'none', 'bind')
   }
   prepareDevices(join(directory, 'fresh', 'dev'), add)
   for (const path of ['tmp', 'dev/shm', 'dev/mqueue']) chmodSync(join(directory, 'fresh', path), 0o1777)
-  for (const path of ['/proc', '/sys']) mkdirSync(join(upper, path), { recursive: true })
+  for (const path of ['/proc', '/sys']) mkdirSync(upperOf(path), { recursive: true })
   add('proc', '/proc', 'proc', 'nosuid,nodev,noexec')
   if (kind !== 'overlay' || !addOldGroups(join(directory, 'fresh', 'cgroup'), add)) add('/sys', '/sys', 'none', 'rbind')
-  for (const path of options.hidden)
-    if (existsSync(path) && !fresh.some((place) => realpathSync(path).startsWith(`${place}/`)))
-      add(join(directory, 'empty'), realpathSync(path), 'none', 'bind')
+  for (const path of hidden) if (!fresh.some((place) => path.startsWith(`${place}/`))) add(join(directory, 'empty'), path, 'none', 'bind')
 
   const placed: { readonly target: string; readonly source: string }[] = fresh.map((path) => ({
     target: path,
     source: join(directory, 'fresh', path),
   }))
   for (const mount of mounts) {
-    makeMountPoint(mount.target, mount.isFile, upper, placed)
+    makeMountPoint(mount.target, mount.isFile, upperOf, placed)
     // Of an image only the one file system: what is mounted below would stay writable.
     add(mount.hostPath, mount.target, 'none', `${mount.image === undefined ? 'rbind' : 'bind'}${mount.readOnly ? ',ro' : ''}`)
     if (mount.image !== undefined)
@@ -120,15 +128,17 @@ export function prepareRootfs(options: RootfsOptions): Rootfs {
     placed.push({ target: mount.target, source: mount.hostPath })
   }
   const fstab = join(directory, 'fstab')
-  writeFileSync(fstab, `${table.join('\n')}\n`)
-  return { root, fstab }
+  writeFileSync(fstab, table.join(''))
+  const overlays = kind === 'overlay' ? join(directory, 'overlays') : undefined
+  if (overlays) writeFileSync(overlays, overlayTable.join(''))
+  return { root, fstab, overlays, writablePlace: (path) => upperOf(resolveOnHost(path)) }
 }
 
 /**
  * /sys where a machine has control groups of both versions, without the newer: it has no controllers there, and programs that find it
  * look for nothing else. False where there is one version only.
  */
-function addOldGroups(directory: string, add: (source: string, target: string, type: string, flags: string) => void): boolean {
+function addOldGroups(directory: string, add: AddMount): boolean {
   const mounted = readFileSync('/proc/self/mounts', 'utf8')
     .split('\n')
     .map((line) => line.split(' '))
@@ -145,11 +155,11 @@ function addOldGroups(directory: string, add: (source: string, target: string, t
 function makeMountPoint(
   target: string,
   isFile: boolean,
-  upper: string,
+  upperOf: (path: string) => string,
   placed: readonly { readonly target: string; readonly source: string }[],
 ): void {
   const under = placed.findLast((place) => target === place.target || target.startsWith(`${place.target}/`))
-  const base = under ? join(under.source, target.slice(under.target.length)) : join(upper, target)
+  const base = under ? join(under.source, target.slice(under.target.length)) : upperOf(target)
   try {
     if (isFile) {
       mkdirSync(dirname(base), { recursive: true })
@@ -161,12 +171,7 @@ function makeMountPoint(
 }
 
 /** Fills `to` with the entries of the host directory `from`: whole ones bound, those with a mount point below them opened up. */
-function assemble(
-  from: string,
-  to: string,
-  targets: readonly string[],
-  add: (source: string, target: string, type: string, flags: string) => void,
-): void {
+function assemble(from: string, to: string, targets: readonly string[], add: AddMount): void {
   let names: string[] = []
   try {
     names = readdirSync(from)
@@ -195,7 +200,7 @@ function assemble(
   }
 }
 
-function prepareDevices(dev: string, add: (source: string, target: string, type: string, flags: string) => void): void {
+function prepareDevices(dev: string, add: AddMount): void {
   for (const name of ['pts', 'shm', 'mqueue']) mkdirSync(join(dev, name), { recursive: true })
   for (const name of devices) {
     if (!existsSync(`/dev/${name}`)) continue
@@ -228,17 +233,6 @@ function resolveOnHost(path: string): string {
     if (at === '/') return clean
     missing.unshift(basename(at))
   }
-}
-
-/** Other file systems mounted in the host's tree, which an overlay over its root does not show; none below what is hidden. */
-function hostSubmounts(hidden: readonly string[]): string[] {
-  const skipped = ['/proc', '/sys', ...fresh, ...hidden]
-  return readFileSync('/proc/self/mountinfo', 'utf8')
-    .split('\n')
-    .map((line) => (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8))))
-    .filter((path) => path.length > 1 && !skipped.some((place) => path === place || path.startsWith(`${place}/`)) && existsSync(path))
-    .filter((path, i, all) => all.indexOf(path) === i && !all.some((outer) => outer !== path && path.startsWith(`${outer}/`)))
-    .slice(0, 64)
 }
 
 function escapeField(path: string): string {
