@@ -87,6 +87,32 @@ t.test('ReadWriteMany attaches to every node, and attachRequired: false to none'
   t.same([(await attachedNodes('many')).length, await attachedNodes('nfs')], [2, []])
 })
 
+t.test('a volume in use on a Ready node is never forced off', async (t) => {
+  await createVolume('held')
+  await run('held', 'held', 'node-1')
+  const { metadata, status } = await client.get('node/node-1')
+  const [inUse] = status.volumesInUse.filter((name) => name.endsWith('^held'))
+  // A Node without a kubelet, whose status only this test writes, stands for a healthy node on which an unmount hangs.
+  const ready = () => ({ conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: cluster.clock.now().toISOString() }] })
+  await client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'busy', annotations: metadata.annotations }, status: ready() })
+  const heartbeat = () => client.patch('node/busy', { status: { ...ready(), volumesInUse: [inUse] } }, { subresource: 'status' })
+  await client.delete('pod/held')
+  await cluster.waitFor(attachment('held', 'node-1'), 'deleted')
+  await cluster.apply(pod('held-busy', 'held', 'busy'))
+  await respond('held', 'busy')
+  await heartbeat()
+  await client.delete('pod/held-busy', { gracePeriodSeconds: 0 })
+  for (let seconds = 0; seconds < 7 * 60; seconds += 30) {
+    await heartbeat()
+    await cluster.clock.advance('30s')
+  }
+  t.match((await client.get('node/busy')).status, { conditions: [{ status: 'True' }], volumesAttached: [{ name: inUse }] })
+  t.same(await attachedNodes('held'), ['busy'])
+  await client.patch('node/busy', { status: { volumesInUse: null } }, { subresource: 'status' })
+  await cluster.waitFor(attachment('held', 'busy'), 'deleted')
+  await client.delete('node/busy')
+})
+
 /** Leaves a volume in use on a stopped node, without a pod. */
 async function strand(name) {
   await cluster.nodes.start('node-1')

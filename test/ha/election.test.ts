@@ -93,6 +93,28 @@ t.test('candidates', (t) =>
   }),
 )
 
+t.test('the renew deadline counts from the request, however late its response is', (t) =>
+  play({}, async ({ hand, client }) => {
+    const { clock, signal } = hand.context
+    let lateMs = 4000
+    const late =
+      (verb) =>
+      (...args) =>
+        client[verb](...args).finally(() => sleep(clock, lateMs))
+    const slow = { get: (...args) => client.get(...args), create: late('create'), update: late('update') }
+    const candidate = new Candidate({ client: slow, clock, identity: 'a', election: defaultElection('test'), onChange() {} })
+    const leadsAfter = (ms) => sleep(clock, ms).then(() => candidate.term !== undefined)
+    await candidate.attempt(signal)
+    t.same([await leadsAfter(5000), await leadsAfter(1100)], [true, false], 'an acquisition')
+    await candidate.attempt(signal)
+    await candidate.attempt(signal)
+    t.same([await leadsAfter(5000), await leadsAfter(1100)], [true, false], 'a renewal')
+    lateMs = 10_001
+    await candidate.attempt(signal)
+    t.notOk(candidate.term, 'a response after the deadline begins no term')
+  }),
+)
+
 t.test('hosts whose clocks are an hour apart compact once per interval', (t) =>
   play({}, async ({ hand: { context } }) => {
     const { clock } = context

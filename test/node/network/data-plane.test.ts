@@ -231,6 +231,16 @@ t.test('ingress policies', async (t) => {
   }
 })
 
+t.test('equal pod selectors in policies of two namespaces each select their own namespace', async (t) => {
+  const rule = { from: [{ podSelector: {} }] }
+  const policies = [policy('b', 'Ingress', rule), { ...policy('b', 'Ingress', rule), metadata: { namespace: 'other', name: 'b' } }]
+  const otherB = await startPod('other-b', 1, 'other')
+  pods.at(-1).metadata.labels.name = 'b'
+  await sync({ policies })
+  t.match([await get(a, b.ip), await get(c, otherB.ip)], [/^b /, /^other-b /])
+  t.same(await Promise.all([isDropped(c, b.ip), isDropped(a, otherB.ip)]), [true, true])
+})
+
 t.test('egress policies hold from the first packet of a new pod', async (t) => {
   const dns = { to: [{ namespaceSelector: {}, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }], ports: [{ port: 53 }] }
   const policies = [policy('d', 'Egress', dns)]
