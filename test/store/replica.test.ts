@@ -8,7 +8,11 @@ import { createStoreClient } from '../../src/store/client.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
 import type { StoreEvent, StoreProtocol, WatchItem } from '../../src/store/protocol.js'
 import type { RaftProbe } from '../../src/store/raft-probe.js'
+import { expectCrash } from '../support/crashes.js'
 import { always, bytes, put, type StoreWorld, storeWorld, text } from '../support/store-world.js'
+
+// The simulated disks fail on purpose.
+expectCrash(/crashed: .*input\/output error/)
 
 const first = Number(process.env['TROUPE_SEED'] ?? 1)
 const count = Number(process.env['TROUPE_SEEDS'] ?? 6)

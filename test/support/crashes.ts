@@ -3,6 +3,7 @@
  * way, in any process, the runner sets TROUPE_CRASH_LOG and checks that file afterwards.
  */
 import { appendFileSync } from 'node:fs'
+import { Crashes } from '../../src/cluster/crashes.js'
 
 const declared: RegExp[] = []
 
@@ -11,6 +12,11 @@ export function expectCrash(pattern: RegExp): void {
   declared.push(pattern)
   const log = process.env['TROUPE_CRASH_LOG']
   if (log) appendFileSync(log, `${JSON.stringify({ expected: pattern.source, flags: pattern.flags })}\n`)
+}
+
+/** For a harness that starts actors without a cluster: adds the exit to the crash log if it is a crash. */
+export function recordExit(name: string, reason): void {
+  new Crashes().observe({ type: 'ended', name, at: Date.now(), reason })
 }
 
 export function unexpectedCrashes(crashes, patterns = declared) {

@@ -1,10 +1,12 @@
 /** Store replicas on worker threads that serve etcd's API, each on a port of its own. */
+
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import type { FaultSpec } from '../../src/kernel/faults.js'
 import type { Incarnation } from '../../src/kernel/host.js'
 import { createThreadHost } from '../../src/kernel/thread/host.js'
 import type { EtcdListener, StoreReplicaConfig } from '../../src/store/config.js'
+import { recordExit } from './crashes.js'
 
 export interface EtcdThreads {
   readonly names: readonly string[]
@@ -71,9 +73,9 @@ export async function etcdThreads(
     const thread = host.start({ role: 'store-replica', name, entry: 'store-replica', config })
     threads.set(name, thread)
     void thread.exit.then((reason) => {
+      recordExit(name, reason)
       if (reason.type === 'killed' || isClosing) return
       if (restartMs !== undefined) setTimeout(() => isClosing || start(name).catch(() => {}), restartMs)
-      else if (reason.type === 'crashed') console.error(`${name} crashed: ${reason.message}`)
     })
     await thread.ready
   }

@@ -15,6 +15,7 @@ import type { Address } from '../../src/kernel/address.js'
 import type { Context } from '../../src/kernel/context.js'
 import { createTimeline, type Timeline } from '../../src/sim/timeline.js'
 import { createMetrics } from '../../src/telemetry/metrics.js'
+import { recordExit } from './crashes.js'
 import { createMemoryStore, type MemoryStore } from './memory-store.js'
 
 /** What the wire's JSON says, to be read without ceremony: a test fails soon enough when a field is not there. */
@@ -89,6 +90,10 @@ export async function createResourceWorld(
   const registry = options.registry ?? builtinRegistry()
   const stopping = new AbortController()
   const crashes: unknown[] = []
+  const crash = (error): void => {
+    crashes.push(error)
+    if (!stopping.signal.aborted) recordExit('apiserver', { type: 'crashed', message: String(error), stack: error?.stack })
+  }
   const random = timeline.random.fork(`context/${store.revision}`)
   const context: Context = {
     self: { role: 'apiserver', name: 'apiserver', incarnation: 1 },
@@ -103,8 +108,8 @@ export async function createResourceWorld(
     },
     running: () => options.running ?? [],
     monitor: () => ({ cancel() {} }),
-    spawn: (_label, run) => void run().catch((error: unknown) => crashes.push(error)),
-    crash: (error) => void crashes.push(error),
+    spawn: (_label, run) => void run().catch(crash),
+    crash,
   }
   const resources = createResources({
     store: options.store ?? store,

@@ -1,4 +1,5 @@
 /** Store replicas on worker threads and files, with the caller joined to them. */
+
 import { join } from 'node:path'
 import type { Behaviour } from '../../src/kernel/behaviour.js'
 import type { Context } from '../../src/kernel/context.js'
@@ -7,6 +8,7 @@ import type { NoProtocol } from '../../src/kernel/protocol.js'
 import { createThreadHost } from '../../src/kernel/thread/host.js'
 import { createStoreClient, type StoreClient } from '../../src/store/client.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
+import { recordExit } from './crashes.js'
 
 export interface StoreThreads {
   readonly context: Context
@@ -37,9 +39,7 @@ export async function storeThreads(directory: string, settings: Partial<StoreRep
       config: { id, peers, directory: join(directory, name), ...settings },
     })
     threads.set(name, thread)
-    void thread.exit.then((reason) => {
-      if (reason.type === 'crashed') console.error(`${name} crashed: ${reason.message}`)
-    })
+    void thread.exit.then((reason) => recordExit(name, reason))
     await thread.ready
   }
   await Promise.all(names.map(start))

@@ -1,4 +1,5 @@
 /** Store replicas on the simulated stage, with disks that outlive them, for scenarios under a seed. */
+
 import { setMaxListeners } from 'node:events'
 import { type Clock, sleep } from '../../src/base/clock.js'
 import type { LogRecord } from '../../src/base/log.js'
@@ -17,6 +18,7 @@ import { createStoreClient, type StoreClient } from '../../src/store/client.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
 import type { Operation, ReplicaStatus, StoreProtocol, TxnParams } from '../../src/store/protocol.js'
 import type { RaftProbe } from '../../src/store/raft-probe.js'
+import { recordExit } from './crashes.js'
 
 export interface StoreWorld {
   readonly timeline: Timeline
@@ -80,6 +82,7 @@ export async function storeWorld<T>(
         ...(options.probe ? { probe: options.probe } : {}),
       },
       ended: (reason) => {
+        recordExit(spec.name, reason)
         exits.push({ name: spec.name, reason })
         incarnations.delete(spec.name)
         diskOf(spec.name).detach()

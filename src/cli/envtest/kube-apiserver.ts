@@ -1,5 +1,6 @@
 /** The `kube-apiserver` launcher: runs a cluster that is configured by kube-apiserver's flags. */
 import { once } from 'node:events'
+import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError } from '../../base/errors.js'
 import { catalogue } from '../../cluster/arguments/catalogue.js'
 import { splitArguments } from '../../cluster/arguments/parse.js'
@@ -34,6 +35,7 @@ export async function runApiServer(args: readonly string[], { controllers, nodes
   })
   if (!signal.aborted) await once(signal, 'abort')
   await cluster.stop()
+  if (cluster.crashes().length > 0) process.stderr.write(`${describeCrashes(cluster.crashes())}\n`)
 }
 
 const onLog: NonNullable<ClusterOptions['onLog']> = ({ at, level, actor, message, fields }) => {
