@@ -27,6 +27,8 @@ export interface TraceFeed {
 }
 
 interface Reader {
+  /** Removes its listener from the caller's signal. */
+  unlisten?: () => void
   readonly queue: RingQueue<TraceRecord>
   readonly recordsMax: number
   dropped: number
@@ -48,6 +50,7 @@ export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
   const leave = (reader: Reader): void => {
     reader.over = true
     reader.wake()
+    reader.unlisten?.()
     if (!readers.delete(reader) || readers.size > 0) return
     recording?.end()
     recording = undefined
@@ -58,7 +61,9 @@ export function createTraceFeed(host: ThreadHost, name: string): TraceFeed {
       if (!reader.over) {
         readers.add(reader)
         recording ??= host.record({ describer, epochMs, sink: (event) => recorder.stage(event) })
-        signal?.addEventListener('abort', () => leave(reader), { once: true })
+        const abort = (): void => leave(reader)
+        signal?.addEventListener('abort', abort)
+        reader.unlisten = () => signal?.removeEventListener('abort', abort)
       }
       return { header: { troupeTrace: 1, source: 'cluster', epochMs, name }, [Symbol.asyncIterator]: () => read(reader, leave) }
     },

@@ -8,6 +8,7 @@ import type { ReportedWait } from './wait-graph.js'
 export interface WaitReporter {
   /** A call has been sent. */
   called(): void
+  stop(): void
 }
 
 /** Calls outstanding for less than this are nobody's business. */
@@ -19,21 +20,19 @@ export function createWaitReporter(actor: {
   waits(): readonly ReportedWait[]
   report(waits: readonly ReportedWait[]): void
 }): WaitReporter {
-  let armed = false
+  let timer: Timer | undefined
   let lastReported = 0
   function look(): void {
     const waits = actor.waits()
     const long = waits.filter(({ ageMs }) => ageMs >= waitReportMs)
     if (long.length > 0 || lastReported > 0) actor.report(long)
     lastReported = long.length
-    armed = waits.length > 0
-    if (armed) actor.after(waitReportMs, look)
+    timer = waits.length > 0 ? actor.after(waitReportMs, look) : undefined
   }
   return {
     called() {
-      if (armed) return
-      armed = true
-      actor.after(waitReportMs, look)
+      timer ??= actor.after(waitReportMs, look)
     },
+    stop: () => timer?.cancel(),
   }
 }

@@ -87,6 +87,7 @@ export function connectControl(port: MessagePort, name: string, exit: Promise<un
     fault: (spec) => within(remote.fault(spec)),
     heal: (id) => within(remote.heal(id)),
     setClockOffset: (offset) => within(remote.setClockOffset(offset)),
-    release: () => port.close(),
+    // comlink holds the port until its proxy is collected, and the port's listener holds the proxy through any call that got no reply.
+    release: () => port.removeAllListeners().close(),
   }
 }
