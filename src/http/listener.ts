@@ -67,7 +67,7 @@ export interface MessageSocket {
   readonly protocol: string
   /** A string goes as a text message, bytes as a binary one. Resolves when there is room for more; rejects when the peer is gone. */
   send(message: string | Uint8Array): Promise<void>
-  /** Messages of either kind, as bytes; ends when the peer closes or is gone. */
+  /** Messages of either kind, as bytes; ends when the peer closes normally, and throws otherwise. */
   readonly received: AsyncIterable<Uint8Array>
   close(code?: number, reason?: string): void
 }

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { resetSocket } from '../../kernel/drivers/reset-socket.js'
+import { resetSocket } from '../../base/tcp-reset.js'
 import type { Stream } from '../../kernel/stream.js'
 import type { PortForward } from '../testing/port-forward.js'
 

@@ -51,10 +51,14 @@ export async function remoteExec(
     send: (item) => socket.send(item.type === 'stdin' ? onFirstChannel(item.bytes) : closeStdin),
     close: () => socket.close(),
     async *[Symbol.asyncIterator]() {
-      for await (const message of socket.received) {
-        const bytes = message.subarray(1)
-        if (message[0] === 3) yield exitOf(JSON.parse(new TextDecoder().decode(bytes)))
-        else yield { type: message[0] === 1 ? 'stdout' : 'stderr', bytes }
+      try {
+        for await (const message of socket.received) {
+          const bytes = message.subarray(1)
+          if (message[0] === 3) yield exitOf(JSON.parse(new TextDecoder().decode(bytes)))
+          else yield { type: message[0] === 1 ? 'stdout' : 'stderr', bytes }
+        }
+      } catch (cause) {
+        throw new CodedError('ExecFailed', `the stream ended without an exit code: ${messageOf(cause)}`, { cause })
       }
     },
   }

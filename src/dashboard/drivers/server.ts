@@ -21,6 +21,7 @@ export interface Site {
 
 const messageMiBMax = 4
 const streamsMax = 256
+const unreadMessagesMax = 1024
 
 const securityHeaders = {
   // xterm.js writes style elements.
@@ -128,7 +129,11 @@ function parseObject(text: string): object {
 async function runStream(stream: Stream, socket: WebSocket): Promise<void> {
   const left = new AbortController()
   socket.once('close', () => left.abort())
-  const messages = createWebSocketStream(socket, { readableObjectMode: true }).on('error', () => left.abort())
+  const messages = createWebSocketStream(socket, { readableObjectMode: true, readableHighWaterMark: unreadMessagesMax }).on('error', () =>
+    left.abort(),
+  )
+  // A paused socket would not see the page leave.
+  socket.on('message', () => socket.isPaused && socket.terminate())
   const write = (frame: StreamFrame<unknown>) => new Promise((done) => socket.send(JSON.stringify(frame), done))
   async function* parsed(): AsyncGenerator<object> {
     for await (const message of messages.iterator({ destroyOnReturn: false })) yield parseObject(String(message))

@@ -1,6 +1,7 @@
 /** A Node stream as a ByteDuplex. */
 import type { Duplex } from 'node:stream'
 import { CodedError } from '../../base/errors.js'
+import { wasReset } from '../../base/tcp-reset.js'
 import type { ByteDuplex } from '../listener.js'
 
 export function duplexOf(socket: Duplex): ByteDuplex {
@@ -11,7 +12,7 @@ export function duplexOf(socket: Duplex): ByteDuplex {
     received: receivedFrom(
       (push, end) => {
         socket.on('data', push)
-        socket.on('end', () => end())
+        socket.on('end', () => wasReset(socket) || end())
         socket.on('close', () => end(new CodedError('RequestFailed', `the connection broke: ${socket.errored?.message ?? 'closed'}`)))
       },
       () => socket.pause(),

@@ -18,13 +18,12 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
     clientTracking: false,
     maxPayload: limits.messageBytesMax,
     perMessageDeflate: false,
-    handleProtocols: () => false,
   })
   const chosen = new WeakMap<IncomingMessage, Extract<Reply, { type: 'websocket' }>>()
-  sockets.options.handleProtocols = (_offered, request) => chosen.get(request)?.protocol || false
   sockets.on('headers', (lines, request) => {
-    for (const [name, value] of Object.entries(chosen.get(request)?.headers ?? {}))
-      for (const one of [value].flat()) lines.push(`${name}: ${one}`)
+    const { protocol, headers = {} } = chosen.get(request) ?? {}
+    if (protocol) lines.push(`Sec-WebSocket-Protocol: ${protocol}`)
+    for (const [name, value] of Object.entries(headers)) for (const one of [value].flat()) lines.push(`${name}: ${one}`)
   })
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const incoming = incomingOf(request)
@@ -38,6 +37,8 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
       case 'websocket':
         socket.off('end', leave)
         chosen.set(request, reply)
+        // The protocol has been chosen, and ws would refuse the slash in "SPDY/3.1+portforward.k8s.io".
+        delete request.headers['sec-websocket-protocol']
         return sockets.handleUpgrade(request, socket, head, (websocket) => void runWebSocket(websocket, reply))
       case 'raw':
         socket.off('end', leave).write(`HTTP/1.1 101 ${STATUS_CODES[101]}\r\n${headerLines(reply.headers)}\r\n`)

@@ -12,6 +12,7 @@ import { receivedFrom } from './byte-duplex.js'
 const unsentBytesMax = 1024 * 1024
 /** RFC 6455 section 7.4.1. */
 const normalClosure = 1000
+const noStatus = 1005
 
 export function messageSocket(websocket: WebSocket, protocol: string): MessageSocket {
   return {
@@ -27,7 +28,13 @@ export function messageSocket(websocket: WebSocket, protocol: string): MessageSo
         websocket.on('message', (data: Buffer | ArrayBuffer | Buffer[]) =>
           push(Array.isArray(data) ? Buffer.concat(data) : Buffer.from(data as Buffer)),
         )
-        websocket.on('close', end)
+        websocket.on('close', (code) =>
+          end(
+            code === normalClosure || code === noStatus
+              ? undefined
+              : new CodedError('RequestFailed', `the WebSocket closed with code ${code}`),
+          ),
+        )
       },
       () => websocket.pause(),
       () => websocket.resume(),

@@ -4,6 +4,7 @@ import { isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { createProxyServer } from 'httpxy'
 import { messageOf } from '../../../base/errors.js'
+import { wasReset } from '../../../base/tcp-reset.js'
 import type { Address } from '../../../node/network/protocol.js'
 import type { Forward, Reply, Scheme } from '../server.js'
 
@@ -41,6 +42,7 @@ export class ReverseProxy {
     this.#pools = { http: pool('http'), https: pool('https') }
     this.#proxy.on('proxyRes', (incoming, _request, response) => {
       removeHopByHop(incoming.headers)
+      if (!incoming.headers['content-length'] && !incoming.headers['transfer-encoding']) cutOnReset(incoming, response)
       // A stream of events may send nothing for a long time after its headers.
       if (!incoming.headers['content-length']) setImmediate(() => response.headersSent || response.destroyed || response.flushHeaders())
     })
@@ -70,6 +72,8 @@ export class ReverseProxy {
     return withFailover(forward, false, async (target) => {
       const backend = await this.#connect(forward.scheme, target)
       const agent = agentOf(async () => backend, false)
+      // httpxy leaves the client paused when the backend closes, which would hide the client's own close.
+      backend.once('close', () => setImmediate(() => client.resume()))
       if (!client.destroyed) await this.#proxy.ws(request, client, { target, agent }, head).catch(() => client.destroy())
       backend.destroySoon()
     })
@@ -94,6 +98,16 @@ export class ReverseProxy {
       clearTimeout(timer)
     }
   }
+}
+
+/** A body without a length ends with its connection, and Node takes it for complete even after a reset. */
+function cutOnReset(incoming: IncomingMessage, response: ServerResponse): void {
+  const { socket } = incoming
+  const check = (): void => {
+    if (!incoming.complete && wasReset(socket)) response.destroy()
+  }
+  socket.prependListener('error', check).prependListener('end', check)
+  response.once('close', () => socket.off('error', check).off('end', check))
 }
 
 async function withFailover(

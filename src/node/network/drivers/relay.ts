@@ -4,6 +4,7 @@ import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dg
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { keepAlive } from '../../../base/keep-alive.js'
+import { resetSocket, wasReset } from '../../../base/tcp-reset.js'
 import type { Address } from '../protocol.js'
 import type { NamespaceSockets } from './namespace-sockets.js'
 
@@ -38,13 +39,18 @@ export const hostSockets: Sockets = {
   },
 }
 
-/** Joins two connections. A half-close passes through, and data already read is delivered before the other side closes. */
+/** Joins two connections. A half-close or a reset passes through, and data already read is delivered before the other side closes. */
 export function splice(a: Socket, b: Socket): void {
   const copy = (from: Socket, to: Socket) => {
     if (from.destroyed) return void to.destroy()
-    from.on('error', () => {}).once('close', () => to.destroySoon())
+    let isComplete = false
+    from.on('error', () => {}).once('close', () => (isComplete ? to.destroySoon() : resetSocket(to)))
+    from.once('end', () => {
+      isComplete = !wasReset(from)
+      if (isComplete) to.end()
+    })
     // Keep-alive also finds a peer whose network namespace is gone.
-    keepAlive(from).pipe(to)
+    keepAlive(from).pipe(to, { end: false })
   }
   copy(a, b)
   copy(b, a)

@@ -6,12 +6,12 @@
 
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { keepAlive } from '../../../base/keep-alive.js'
 import type { Balancer } from '../balancer.js'
 import { type Forward, forwardKey, type Target } from '../forward.js'
 import type { Forwarder, ForwardProblem } from '../forwarder.js'
 import type { Address } from '../protocol.js'
 import { openPortMap, type PortMap } from './port-map.js'
+import { splice } from './relay.js'
 
 const connectTimeoutMs = 5_000
 const attemptsMax = 3
@@ -130,13 +130,7 @@ async function serveTcp(client: Socket, listener: Listener, { balancer, now, por
     const to = ports.resolve('TCP', addressOf(target))
     if (isLoop(listener.forward, to)) break
     try {
-      const backend = await dial(to, clientIp)
-      if (client.destroyed) return void backend.destroy()
-      client.once('close', () => backend.destroy())
-      backend.once('close', () => client.destroy()).on('error', () => client.resetAndDestroy())
-      keepAlive(client).pipe(backend)
-      keepAlive(backend).pipe(client)
-      return
+      return splice(client, await dial(to, clientIp))
     } catch {
       failed.add(target)
     }

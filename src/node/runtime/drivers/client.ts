@@ -4,6 +4,7 @@
  */
 import { connect, type Socket } from 'node:net'
 import { CodedError, fromWire, messageOf, type WireError } from '../../../base/errors.js'
+import { wasReset } from '../../../base/tcp-reset.js'
 import type { Connection, ExecOptions, Runtime, RuntimeEvent, Session, SessionOutput } from '../runtime.js'
 import { encodeFrame, type Hello, readFrames, sendFrame } from './frames.js'
 import { removeLogs } from './log-file.js'
@@ -209,6 +210,7 @@ export function connectionOf(socket: Socket): Connection {
 async function* inputOf(socket: Socket): AsyncGenerator<Uint8Array> {
   try {
     yield* socket.iterator({ destroyOnReturn: false })
+    if (wasReset(socket)) throw socket.errored
   } catch (cause) {
     throw new CodedError('ActorDown', `the connection to the pod broke: ${messageOf(cause)}`, { cause })
   }
