@@ -24,7 +24,7 @@ export function describe(envelope: Envelope, asked: Asked | undefined): Descript
     case 'result':
       return finish(primitive(envelope.result) ?? answer(fieldsOf(envelope.result), asked))
     case 'item':
-      return finish(item(fieldsOf(envelope.item), asked))
+      return finish(bytesOnly(envelope.item) ?? item(fieldsOf(envelope.item), asked))
     case 'failure':
       return finish({ detail: `${envelope.error.code}: ${envelope.error.message}` })
     case 'close':
@@ -45,7 +45,12 @@ function finish({ objects = [], detail = '' }: Description): Description {
 
 function primitive(value: unknown): Description | undefined {
   const detail = plain(value)
-  return detail === undefined ? undefined : { detail }
+  return detail === undefined ? bytesOnly(value) : { detail }
+}
+
+/** Such as a chunk of a backup. Listing its indexes as fields would block the actor for seconds. */
+function bytesOnly(value: unknown): Description | undefined {
+  return value instanceof Uint8Array ? { detail: `${value.byteLength} bytes` } : undefined
 }
 
 function fieldsOf(value: unknown): Fields {
