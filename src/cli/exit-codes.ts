@@ -15,7 +15,7 @@ export const exitCodes = {
   unavailable: 5,
   /** A chaos plan's run failed or was ended early. */
   violated: 6,
-  /** A chaos plan's run proves nothing: a step of it never acted. */
+  /** A chaos run, a hunt or a simulation did not fail, but could not test what was asked. */
   inconclusive: 7,
   /** A file cannot be read or written, or is not what it should be. */
   badFile: 8,
@@ -28,6 +28,7 @@ export const exitCodes = {
 const byErrorCode: Readonly<Record<string, number>> = {
   InvalidOption: exitCodes.usage,
   InvalidPlan: exitCodes.usage,
+  NoPoints: exitCodes.inconclusive,
   NotRunning: exitCodes.notRunning,
   NoSuchActor: exitCodes.noSuchActor,
   NoSuchNode: exitCodes.noSuchActor,

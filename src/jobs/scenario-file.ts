@@ -30,5 +30,5 @@ async function load(file: string): Promise<Scenario> {
     const names = Object.keys(exports).join(', ') || 'nothing'
     throw new CodedError('InvalidScenario', `Cannot run ${file}: it must export \`scenario\` or \`play\`, but exports ${names}`)
   }
-  return ownScenario(exported, file)
+  return ownScenario(exported, file, rejectionScope)
 }

@@ -12,13 +12,15 @@ import { fileURLToPath } from 'node:url'
 import type { LogRecord } from '../base/log.js'
 import { parsePlan } from '../chaos/parse-plan.js'
 import { jobsEntry } from '../cluster/entries.js'
-import { nextTurn } from '../kernel/thread/platform.js'
+import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import { createJobPool } from '../kernel/thread/pool.js'
 import { type Exhausted, exhaust } from '../sim/exhaust.js'
 import { type OwnScenario, ownScenario } from '../sim/own-scenario.js'
 import { directedPoints, playRun, type RunResult, type RunSpec } from '../sim/run.js'
 import { scenarioOf } from '../sim/scenarios/catalogue.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
+import { groupRuns, isNotable } from '../sim/tally.js'
+import { callable, check, checkOptions, checkSignal, positiveInteger, type Rule, signalRule, text } from '../user-actors/definition.js'
 import { loadScenario } from './scenario-file.js'
 
 export type { KubeObject } from '../api/meta/object.js'
@@ -45,6 +47,7 @@ export {
   services,
   statefulSets,
 } from '../client/resources.js'
+export type { Crash, ExpectedCrash } from '../sim/crash-watch.js'
 export type { Exhausted } from '../sim/exhaust.js'
 export type { CachedReader, OwnController, Reconcile, ReconcileRequest, ReconcileResult } from '../sim/own-controller.js'
 export type { OwnScenario } from '../sim/own-scenario.js'
@@ -78,13 +81,27 @@ export interface SimRun extends RunResult {
 export interface SimRuns {
   readonly runs: number
   readonly failed: readonly SimRun[]
+  /** The other runs that had an undeclared crash. Absent if there are none. */
+  readonly crashed?: readonly SimRun[]
+  /** The other runs with something `unchecked`. Absent if there are none. */
+  readonly inconclusive?: readonly SimRun[]
 }
 
-export interface ManyOptions extends Omit<SimOptions, 'schedule'> {
+export interface Abortable {
+  /** Ends the call, which then rejects with code 'Aborted'. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ManyOptions extends Omit<SimOptions, 'schedule'>, Abortable {
   /** Stops at the first failed run. */
   readonly untilFail?: boolean
   readonly onRun?: (run: SimRun) => void
 }
+
+const list: Rule = ['a list of strings', (value) => Array.isArray(value) && value.every((one) => typeof one === 'string')]
+const commonRules = { seed: undefined, targets: list, mutants: list, coverage: undefined, signal: signalRule }
+const runRules = { ...commonRules, strategy: text, plan: undefined }
+const manyRules = { untilFail: undefined, onRun: callable }
 
 /**
  * Runs a scenario once on this thread. A failed run resolves with `ok: false`. Invalid input rejects with code 'InvalidOption',
@@ -92,15 +109,19 @@ export interface ManyOptions extends Omit<SimOptions, 'schedule'> {
  */
 export async function simulate(
   scenario: AnyScenario,
-  options: SimOptions & { readonly onLog?: (record: LogRecord) => void } = {},
+  options: SimOptions & Abortable & { readonly onLog?: (record: LogRecord) => void } = {},
 ): Promise<SimRun> {
-  const { onLog, ...replay } = options
+  checkOptions('simulate()', options, { ...runRules, schedule: text, onLog: callable })
+  const { onLog, signal, ...replay } = options
   const found = await resolve(scenario)
-  return { ...(await here(specOf(replay, found.file), found.scenario, onLog)), replay }
+  return { ...(await here(specOf(replay, found.file), found.scenario, signal, onLog)), replay }
 }
 
 /** Runs a scenario with `seeds` consecutive seeds, starting at `seed`. */
-export async function sweep(scenario: AnyScenario, { seeds, ...options }: ManyOptions & { readonly seeds: number }): Promise<SimRuns> {
+export async function sweep(scenario: AnyScenario, given: ManyOptions & { readonly seeds: number }): Promise<SimRuns> {
+  checkOptions('sweep()', given, { ...runRules, ...manyRules, seeds: undefined })
+  const { seeds, ...options } = given
+  check('sweep(): seeds', seeds, positiveInteger)
   const { seed = '1' } = options
   const first = Number(seed)
   const of = (n: number): string => (Number.isSafeInteger(first) ? String(first + n) : n === 0 ? seed : `${seed}/${n}`)
@@ -114,12 +135,14 @@ export async function sweep(scenario: AnyScenario, { seeds, ...options }: ManyOp
 /**
  * Runs a scenario once per fault injection point: crashes around each write, stale caches and missed events. `points` limits the
  * number of runs; one point of each kind runs first. Rejects like simulate(), and also with 'ReferenceFailed' if the scenario fails
- * without faults, or 'NotDeterministic' if two runs with the same seed differ.
+ * without faults, 'NotDeterministic' if two runs with the same seed differ, or 'NoPoints' if there is nothing to test.
  */
 export async function directed(
   scenario: AnyScenario,
-  { points: most, ...options }: Omit<ManyOptions, 'strategy' | 'plan'> & { readonly points?: number } = {},
+  given: Omit<ManyOptions, 'strategy' | 'plan'> & { readonly points?: number } = {},
 ): Promise<SimRuns> {
+  checkOptions('directed()', given, { ...commonRules, ...manyRules, points: positiveInteger })
+  const { points: most, ...options } = given
   const found = await resolve(scenario)
   quiet()
   const points = await directedPoints(specOf(options, found.file), { turn: nextTurn, scenario: found.scenario })
@@ -136,10 +159,13 @@ export async function directed(
  */
 export async function exhaustive(
   scenario: AnyScenario,
-  { seed = '1', ...bounds }: { readonly seed?: string; readonly depth?: number; readonly ordersMax?: number } = {},
+  options: Abortable & { readonly seed?: string; readonly depth?: number; readonly ordersMax?: number } = {},
 ): Promise<Exhausted> {
+  checkOptions('exhaustive()', options, { seed: undefined, depth: positiveInteger, ordersMax: positiveInteger, signal: signalRule })
+  const { seed = '1', signal, ...bounds } = options
   quiet()
-  return exhaust({ ...bounds, seed, scenario: (await resolve(scenario)).scenario }, { turn: nextTurn })
+  const found = await resolve(scenario)
+  return exhaust({ ...bounds, seed, scenario: found.scenario }, { turn: nextTurn, signal }).finally(() => checkSignal(signal))
 }
 
 interface Found {
@@ -156,7 +182,7 @@ async function resolve(scenario: AnyScenario): Promise<Found> {
     const file = fileURLToPath(scenario)
     return { scenario: await loadScenario(file), file }
   }
-  const found = made.get(scenario) ?? ownScenario(scenario)
+  const found = made.get(scenario) ?? ownScenario(scenario, 'the scenario', rejectionScope)
   made.set(scenario, found)
   return { scenario: found, file: undefined }
 }
@@ -170,37 +196,43 @@ function quiet(): void {
   setMaxListeners(0)
 }
 
-function here(spec: RunSpec, scenario: Scenario, onLog?: (record: LogRecord) => void): Promise<RunResult> {
+function here(spec: RunSpec, scenario: Scenario, signal: AbortSignal | undefined, onLog?: (record: LogRecord) => void): Promise<RunResult> {
   quiet()
-  return playRun(spec, { turn: nextTurn, scenario, ...(onLog ? { onLog } : {}) })
+  return playRun(spec, { turn: nextTurn, scenario, signal, ...(onLog ? { onLog } : {}) }).finally(() => checkSignal(signal))
 }
 
 async function many({ scenario, file }: Found, all: readonly Partial<SimOptions>[], options: ManyOptions): Promise<SimRuns> {
-  const { untilFail = false, onRun, ...common } = options
+  const { untilFail = false, onRun, signal, ...common } = options
   const threads = availableParallelism()
   // A module is loaded by every thread; an object stays in this one.
   const pool = file === undefined ? undefined : createJobPool({ entry: jobsEntry, threadsMax: threads, queueMax: 4 * threads })
   const play = async (own: Partial<SimOptions>): Promise<SimRun> => {
     const replay = { ...common, ...own }
     const spec = specOf(replay, file)
-    return { ...(await (pool ? pool.run<RunResult>('simulate', spec) : here(spec, scenario))), replay }
+    const result = pool ? pool.run<RunResult>('simulate', spec, signal).finally(() => checkSignal(signal)) : here(spec, scenario, signal)
+    return { ...(await result), replay }
   }
-  const failed: SimRun[] = []
+  const notable: SimRun[] = []
   let runs = 0
   const underWay: Promise<SimRun>[] = []
   try {
     for (let next = 0; ; ) {
-      while (next < all.length && underWay.length < (pool ? 2 * threads : 1)) underWay.push(play(all[next++] ?? {}))
+      while (next < all.length && underWay.length < (pool ? 2 * threads : 1)) {
+        const run = play(all[next++] ?? {})
+        // Its rejection is seen when its turn comes.
+        run.catch(() => {})
+        underWay.push(run)
+      }
       const run = await underWay.shift()
       if (!run) break
       runs++
       onRun?.(run)
-      if (!run.ok) failed.push(run)
-      if (untilFail && failed.length > 0) break
+      if (isNotable(run)) notable.push(run)
+      if (untilFail && !run.ok) break
     }
     await Promise.allSettled(underWay)
   } finally {
     await pool?.close()
   }
-  return { runs, failed }
+  return { runs, ...groupRuns(notable) }
 }

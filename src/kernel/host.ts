@@ -49,6 +49,8 @@ export interface ExitReason {
   readonly stack?: string | undefined
   /** On threads: an injected hang, full heap or disk fault caused it. */
   readonly injected?: boolean
+  /** The class and place of the failed assertion or programming error that crashed it; see base/programming-error.ts. */
+  readonly programmingError?: string
   /** The last message events before a crash. */
   readonly trace?: readonly TraceEvent[]
   /** The message it ended of, when that is known; see poison.ts. */

@@ -5,9 +5,11 @@
  */
 import { CodedError } from '../base/errors.js'
 import type { Plan } from '../chaos/plan.js'
+import type { Crash } from './crash-watch.js'
 import { playScenario, type Surroundings } from './play.js'
 import type { Scenario } from './scenarios/scenario.js'
 import { createExploration, formatDeviations, ofOneActor, recorded } from './schedule/script.js'
+import { hasCrashed } from './tally.js'
 import type { SimulationResult } from './world.js'
 
 export interface ExhaustOptions {
@@ -36,6 +38,12 @@ export interface Exhausted {
   readonly cutShort: boolean
   /** The first failed run. Exploration stops there. */
   readonly failed: OrderRun | undefined
+  /** The crashes of the first run that did not fail but had an undeclared one. */
+  readonly crashes?: readonly Crash[]
+  /** The warnings of all runs. */
+  readonly warnings?: readonly string[]
+  /** What could not be injected or observed. Set only if every run was inconclusive. */
+  readonly unchecked?: readonly string[]
 }
 
 const windowMs = 5
@@ -60,20 +68,36 @@ export async function exhaust(options: ExhaustOptions, around: Surroundings): Pr
   const exploration = createExploration({ depth, windowMs, counts: () => exploring, among: ofOneActor })
   let failed: OrderRun | undefined
   let complete = false
-  while (!failed && exploration.runs < ordersMax) {
+  let orders = 0
+  let crashes: readonly Crash[] | undefined
+  let unchecked: readonly string[] | undefined
+  const warnings = new Set<string>()
+  while (!failed && !around.signal?.aborted) {
     const schedule = exploration.next()
     complete = schedule === undefined
-    if (!schedule) break
+    if (!schedule || orders >= ordersMax) break
     exploring = false
     const recording = recorded(schedule.strategy)
     const explore = (): void => {
       exploring = true
     }
     const play = { scenario, seed, mutants, schedule: { ...schedule, strategy: recording }, options: { plan: calm(seed), explore } }
-    const { result } = await playScenario(play, around)
-    const run = { number: exploration.runs, result, schedule: formatDeviations(recording.deviations) }
+    const played = await playScenario(play, around)
+    const { result } = played
+    if (unchecked?.length !== 0) unchecked = played.unchecked
+    if (hasCrashed(result)) crashes ??= result.crashes
+    for (const warning of result.warnings ?? []) warnings.add(warning)
+    const run = { number: ++orders, result, schedule: formatDeviations(recording.deviations) }
     onRun?.(run)
     if (!result.ok) failed = run
   }
-  return { orders: exploration.runs, complete, cutShort: exploration.cutShort, failed }
+  return {
+    orders,
+    complete,
+    cutShort: exploration.cutShort,
+    failed,
+    ...(crashes && { crashes }),
+    ...(warnings.size > 0 && { warnings: [...warnings] }),
+    ...(unchecked && unchecked.length > 0 && { unchecked }),
+  }
 }

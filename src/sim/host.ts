@@ -5,6 +5,7 @@
 import { assert } from '../base/assert.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { LogRecord } from '../base/log.js'
+import { programmingErrorOf } from '../base/programming-error.js'
 import { type RunningActor, startActor } from '../kernel/actor.js'
 import { type Address, sameAddress } from '../kernel/address.js'
 import type { Behaviour } from '../kernel/behaviour.js'
@@ -38,6 +39,8 @@ export interface SimHostOptions {
   /** See Platform.manyListeners. */
   readonly manyListeners?: ((signal: AbortSignal) => void) | undefined
   readonly onLog?: (record: LogRecord) => void
+  /** Called when any actor ends, supervised or not. */
+  readonly onExit?: (address: Address, reason: ExitReason) => void
   /** Is told of every message, start and death. */
   readonly trace?: StageObserver
   readonly oversight?: OversightOptions
@@ -144,6 +147,11 @@ interface Stage extends SimHostOptions {
   ended(actor: SimActor): void
 }
 
+function crashOf(error: unknown): ExitReason {
+  const programmingError = programmingErrorOf(error)
+  return { type: 'crashed', message: messageOf(error), ...(programmingError ? { programmingError } : {}) }
+}
+
 class SimActor implements Incarnation {
   readonly address: Address
   readonly ready: Promise<void>
@@ -200,8 +208,7 @@ class SimActor implements Incarnation {
           manyListeners: (signal) => this.#stage.manyListeners?.(signal),
           hurt: (fault) => this.#hurt(fault),
           faultHit: (id, count) => this.#stage.faults.hit({ actor: name, id, count }),
-          failed: (error, culprit) =>
-            this.#end({ type: 'crashed', message: messageOf(error), trace: this.#actor?.trace() ?? [], ...(culprit ? { culprit } : {}) }),
+          failed: (error, culprit) => this.#end({ ...crashOf(error), trace: this.#actor?.trace() ?? [], ...(culprit ? { culprit } : {}) }),
           finished: () => void this.stop(finishMs),
           supervise: (request) => onRequest?.(request),
           waiting: (waits) => this.#stage.overseer.waiting(this.address, waits),
@@ -216,7 +223,7 @@ class SimActor implements Incarnation {
         },
       })
     } catch (error) {
-      return this.#end({ type: 'crashed', message: `init failed: ${messageOf(error)}` })
+      return this.#end({ ...crashOf(error), message: `init failed: ${messageOf(error)}` })
     }
     if (this.#over) return
     this.isReady = true
@@ -276,6 +283,7 @@ class SimActor implements Incarnation {
     this.#casting.ended?.(reason)
     this.#stage.announce({ type: 'down', address: this.address, reason: reason.message })
     this.#resolveExit(reason)
+    this.#stage.onExit?.(this.address, reason)
   }
 
   async stop(timeoutMs: number): Promise<ExitReason> {

@@ -14,6 +14,18 @@ export interface OwnActor {
   readonly startedByScenario?: boolean
 }
 
+/** Runs a user's code, so that its unhandled rejections can be attributed to it. */
+export type Enter = <T>(run: () => T) => T
+
+/** The port that sends unhandled rejections to `handle` until `signal` aborts, for code that shares a thread. */
+export type RejectionScope = (signal: AbortSignal, handle: (error: unknown) => void, onTimer?: () => void) => Enter
+
+/** The same, but a real timer makes the run inconclusive: its callback runs outside the simulation, or never. */
+export function reportingTimers(scope: RejectionScope, owner: string, onUnchecked?: (reason: string) => void): RejectionScope {
+  const onTimer = (): void => onUnchecked?.(`${owner} started a real timer, which a simulation does not wait for`)
+  return (signal, handle) => scope(signal, handle, onTimer)
+}
+
 export const ownActorEntry = 'scenario'
 
 /** The same tree with these actors under a supervisor of their own, `scenario`. */

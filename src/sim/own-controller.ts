@@ -6,13 +6,14 @@
  * may be late. Its client reads the newest state.
  */
 import { messageOf } from '../base/errors.js'
+import { programmingErrorOf } from '../base/programming-error.js'
 import { type Client, createClient } from '../client/client.js'
 import { createInformer, type Informer } from '../client/informer.js'
 import { type ApiObject, keyOf, type ResourceType, splitKey } from '../client/resources.js'
 import { createActorTransport } from '../client/transport-actor.js'
 import { createWorkQueue } from '../client/workqueue.js'
 import type { Context } from '../kernel/context.js'
-import type { OwnActor } from './own-actor.js'
+import type { Enter, OwnActor, RejectionScope } from './own-actor.js'
 
 /** Identifies the object to reconcile, which may have been deleted. */
 export interface ReconcileRequest {
@@ -37,8 +38,8 @@ export interface ReconcileResult {
 }
 
 /**
- * A reconcile function. If it throws, it is retried with backoff. It must await only the client: real timers, I/O and randomness
- * make the run non-deterministic.
+ * A reconcile function. If it throws, it is retried with backoff, but a failed assertion or programming error fails the run. It must
+ * await only the client: real timers, I/O and randomness make the run non-deterministic.
  */
 export type Reconcile = (
   client: Client,
@@ -59,20 +60,32 @@ export interface OwnController {
 /** Its role: who plays in the world by a scenario's leave is its administrator. */
 const role = 'cluster'
 
-export function ownControllerActor(name: string, controller: OwnController): OwnActor {
+/** What a controller has done, as its actor's inspect() shows it. */
+export interface ControllerProgress {
+  /** Over all its incarnations. */
+  reconciles: number
+  /** The keys whose last reconcile failed or has not returned, each with that fact in words. */
+  unfinished: Record<string, string>
+}
+
+export function ownControllerActor(name: string, controller: OwnController, rejectionScope: RejectionScope): OwnActor {
+  let progress: ControllerProgress = { reconciles: 0, unfinished: {} }
   return {
     name,
     behaviour: {
       role,
       init(context) {
-        const work = run(context, name, controller)
-        return { inspect: () => ({ waiting: work.size }), terminate: () => work.shutDown() }
+        // A copy, because a killed incarnation's reconcile still runs to its end.
+        progress = { reconciles: progress.reconciles, unfinished: Object.create(null) }
+        const work = run(context, controller, progress, rejectionScope(context.signal, context.crash))
+        return { inspect: () => ({ waiting: work.size, ...progress }), terminate: () => work.shutDown() }
       },
     },
   }
 }
 
-function run(context: Context, name: string, { watches, owns = [], reads = [], reconcile }: OwnController) {
+function run(context: Context, { watches, owns = [], reads = [], reconcile }: OwnController, progress: ControllerProgress, enter: Enter) {
+  const { name } = context.self
   const client = createClient({ transport: createActorTransport(context), clock: context.clock, userAgent: name })
   const cached: Client = { ...client, list: (resource, options) => client.list(resource, { ...options, resourceVersion: '0' }) }
   const queue = createWorkQueue(context.clock)
@@ -98,11 +111,17 @@ function run(context: Context, name: string, { watches, owns = [], reads = [], r
   context.spawn('reconcile', async () => {
     for (const informer of informers.values()) await informer.synced()
     for (let key = await queue.next(); key !== undefined; key = await queue.next()) {
+      const request = splitKey(key)
+      progress.reconciles++
+      progress.unfinished[key] ??= 'has not returned'
       try {
-        const result = await reconcile(client, splitKey(key), cache)
+        const result = await enter(() => reconcile(client, request, cache))
+        delete progress.unfinished[key]
         queue.forget(key)
         if (result?.requeueAfterMs !== undefined) queue.addAfter(key, result.requeueAfterMs)
       } catch (error) {
+        if (programmingErrorOf(error)) throw error
+        progress.unfinished[key] = `keeps failing: ${messageOf(error)}`
         context.log.warn('reconcile failed', { key, error: messageOf(error) })
         queue.addRateLimited(key)
       }
@@ -118,7 +137,7 @@ function createReader(name: string, informers: ReadonlyMap<string, Informer<ApiO
   const cacheOf = (resource: ResourceType) => {
     const informer = informers.get(idOf(resource))
     if (!informer)
-      throw new Error(
+      throw new ReferenceError(
         `Cannot read ${resource.resource} from the cache: add the resource to \`watches\`, \`owns\` or \`reads\` of controller "${name}"`,
       )
     return informer.cache

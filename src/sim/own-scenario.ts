@@ -3,10 +3,13 @@
  * Kubernetes cluster. What a user writes is checked here before anything starts. Guide: docs/guides/simulate.md.
  */
 import type { KubeObject } from '../api/meta/object.js'
-import { CodedError } from '../base/errors.js'
+import { CodedError, messageOf } from '../base/errors.js'
 import type { Invariant } from '../chaos/invariants/invariant.js'
 import type { EndStateMask } from '../chaos/invariants/kubernetes/same-end-state.js'
+import { type ExpectedCrash, problemOfExpectedCrashes } from './crash-watch.js'
+import { type RejectionScope, reportingTimers } from './own-actor.js'
 import { type OwnController, ownControllerActor } from './own-controller.js'
+import { awaitControllers, reportControllers } from './own-progress.js'
 import { playJudged } from './scenarios/judged.js'
 import type { Scenario } from './scenarios/scenario.js'
 import type { Stagehand } from './stagehand.js'
@@ -33,6 +36,8 @@ export interface OwnScenario {
   readonly mask?: { readonly kinds?: readonly string[]; readonly paths?: readonly string[] }
   /** Length of the fault injection period in virtual milliseconds. `play` should finish within it. Default 5000. */
   readonly faultsMs?: number
+  /** If it is set, any other crash fails the run. Otherwise only failed assertions and programming errors do. */
+  readonly expectedCrashes?: readonly ExpectedCrash[]
 }
 
 const fields: ReadonlySet<string> = new Set<keyof OwnScenario>([
@@ -46,10 +51,13 @@ const fields: ReadonlySet<string> = new Set<keyof OwnScenario>([
   'invariants',
   'mask',
   'faultsMs',
+  'expectedCrashes',
 ])
 
+const unscoped: RejectionScope = () => (run) => run()
+
 /** The scenario that can be played. Throws CodedError 'InvalidScenario' for what is none; `where` is told with it. */
-export function ownScenario(value: unknown, where = 'the scenario'): Scenario {
+export function ownScenario(value: unknown, where = 'the scenario', rejectionScope = unscoped): Scenario {
   const own = check(value, where)
   const { name = 'own', cast = 'api', nodes = 1, replicas = 3, controllers = {}, play, invariants = [], mask, faultsMs = 5_000 } = own
   const judges = own.finally ? [...invariants, atTheEnd(own.finally)] : invariants
@@ -62,9 +70,26 @@ export function ownScenario(value: unknown, where = 'the scenario'): Scenario {
     replicas,
     directed: true,
     exhaustible: true,
-    own: () => Object.entries(controllers).map(([actor, controller]) => ownControllerActor(actor, controller)),
-    play: (hand, options) =>
-      playJudged(hand, options, { work: play, faultsMs, workload: false, invariants: judges, mask: endMask, rests: true }),
+    own: (onUnchecked) =>
+      Object.entries(controllers).map(([actor, controller]) =>
+        ownControllerActor(actor, controller, reportingTimers(rejectionScope, `Controller "${actor}"`, onUnchecked)),
+      ),
+    expectedCrashes: own.expectedCrashes,
+    async play(hand, options) {
+      const { signal, crash } = hand.context
+      const scope = reportingTimers(rejectionScope, 'play()', options.onUnchecked)
+      const enter = scope(signal, (cause) => crash(new Error(`Unhandled rejection in play(): ${messageOf(cause)}`, { cause })))
+      const names = Object.keys(controllers)
+      await playJudged(hand, options, {
+        work: () => enter(async () => play(hand)),
+        converged: () => awaitControllers(hand, names),
+        faultsMs,
+        workload: false,
+        invariants: judges,
+        mask: endMask,
+        rests: true,
+      }).finally(() => reportControllers(hand, names, options))
+    },
   }
 }
 
@@ -73,7 +98,14 @@ function atTheEnd(judge: (objects: readonly KubeObject[]) => readonly string[]):
     name: 'Finally',
     description: "The scenario's `finally` check passes.",
     source: 'the scenario',
-    begin: () => ({ finish: (world) => judge(world.everything()).map((message) => ({ objects: ['final state'], message })) }),
+    begin: () => ({
+      finish(world) {
+        const problems = judge(world.everything())
+        if (!Array.isArray(problems))
+          throw new TypeError('finally() must return a list of problems, empty if there are none, and cannot be async')
+        return problems.length > 0 ? [{ objects: ['final state'], message: problems.join('; ') }] : []
+      },
+    }),
   }
 }
 
@@ -83,8 +115,14 @@ function check(value: unknown, where: string): OwnScenario {
   }
   if (typeof value !== 'object' || value === null) return refuse('it must be an object with a function `play`')
   const scenario = value as Record<string, unknown>
-  const unknown = Object.keys(scenario).find((field) => !fields.has(field))
-  if (unknown !== undefined) refuse(`unknown field "${unknown}"; valid fields: ${[...fields].join(', ')}`)
+  const checkFields = (object: object, valid: readonly string[], of = ''): void => {
+    const unknown = Object.keys(object).find((field) => !valid.includes(field))
+    if (unknown !== undefined) refuse(`unknown field "${unknown}"${of}; valid fields: ${valid.join(', ')}`)
+  }
+  checkFields(scenario, [...fields])
+  checkFields(scenario['mask'] ?? {}, ['kinds', 'paths'], ' of mask')
+  const problem = problemOfExpectedCrashes(scenario['expectedCrashes'])
+  if (problem) refuse(problem)
   if (typeof scenario['play'] !== 'function') refuse('it must have a function `play(hand)` that runs the workload')
   if (scenario['cast'] !== undefined && scenario['cast'] !== 'api' && scenario['cast'] !== 'cluster')
     refuse(`cast must be "api" or "cluster", got ${JSON.stringify(scenario['cast'])}`)
@@ -98,6 +136,7 @@ function check(value: unknown, where: string): OwnScenario {
       refuse(`${at}: the name must consist of a-z, 0-9 and inner hyphens, and cannot be "cluster"`)
     if (typeof controller !== 'object' || controller === null || typeof controller.reconcile !== 'function')
       return refuse(`${at} must have a function \`reconcile(client, request, cache)\``)
+    checkFields(controller, ['watches', 'owns', 'reads', 'reconcile'], ` of ${at}`)
     const all = [controller.watches, ...(controller.owns ?? []), ...(controller.reads ?? [])]
     if (!all.every((one) => typeof one?.resource === 'string' && typeof one.version === 'string'))
       refuse(

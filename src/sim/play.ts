@@ -45,6 +45,8 @@ export interface Played {
   readonly refused?: CodedError | undefined
   /** See ScenarioOptions.onJudged; absent where the scenario judges none, or did not come to that. */
   readonly judged?: number | undefined
+  /** See ScenarioOptions.onUnchecked. */
+  readonly unchecked: readonly string[]
 }
 
 /** Plays it; never rejects. */
@@ -54,6 +56,8 @@ export async function playScenario(play: Play, { scenario: _, ...around }: Surro
   let chaos: ChaosResult | undefined
   let judged: number | undefined
   let refused: CodedError | undefined
+  const unchecked = new Set<string>()
+  const onUnchecked = (reason: string): void => void unchecked.add(reason)
   const { nodes, replicas } = scenario
   const stage = {
     cast: scenario.cast,
@@ -61,7 +65,8 @@ export async function playScenario(play: Play, { scenario: _, ...around }: Surro
     ...(replicas === undefined ? {} : { replicas }),
     ...scenario.world?.(seed),
     ...world,
-    own: scenario.own?.(),
+    own: scenario.own?.(onUnchecked),
+    expectedCrashes: scenario.expectedCrashes,
   }
   const onPlan = (one: Plan): void => {
     plan = one
@@ -69,6 +74,9 @@ export async function playScenario(play: Play, { scenario: _, ...around }: Surro
   }
   const onResult = (one: ChaosResult): void => {
     chaos = one
+    // Nobody asked for a particular step of a random plan, so one that acts is enough.
+    if (one.verdict.outcome === 'inconclusive' && (options?.plan || one.steps.every(({ hits }) => hits === 0)))
+      for (const reason of one.verdict.reasons) onUnchecked(reason)
     options?.onResult?.(one)
   }
   const onJudged = (operations: number): void => {
@@ -76,10 +84,10 @@ export async function playScenario(play: Play, { scenario: _, ...around }: Surro
     options?.onJudged?.(operations)
   }
   const result = await simulate({ seed, ...stage, mutants, schedule, observer, recast, ...around }, (hand) =>
-    scenario.play(hand, { seed, mutants, ...options, onPlan, onResult, onJudged }).catch((error: unknown) => {
+    scenario.play(hand, { seed, mutants, ...options, onPlan, onResult, onJudged, onUnchecked }).catch((error: unknown) => {
       if (codeOf(error) === 'InvalidPlan') refused = error as CodedError
       throw error
     }),
   )
-  return { result, plan, chaos, judged, refused }
+  return { result, plan, chaos, judged, unchecked: [...unchecked], refused }
 }

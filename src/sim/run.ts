@@ -46,8 +46,10 @@ export interface RunResult extends SimulationResult {
   readonly strategy: string
   /** Describes the swarm configuration or the directed fault. */
   readonly about?: string
-  /** True if a step of the plan never took effect. */
+  /** True if a step of the plan never took effect, or `unchecked` is set. */
   readonly inconclusive?: boolean
+  /** What was asked for but could not be injected or observed. Such a run has not failed, but is no pass either. */
+  readonly unchecked?: readonly string[]
   /** Number of client operations checked. Absent if the scenario checks none. */
   readonly judged?: number
   /** A one-line summary of the faults. Absent if the scenario has fixed faults. */
@@ -85,14 +87,15 @@ export async function playRun(spec: RunSpec, around: Surroundings): Promise<RunR
     played = point
     about = point.point?.about ?? 'no faults'
   }
-  const { result, chaos, judged } = played
+  const { result, chaos, judged, unchecked } = played
   if (played.refused) throw played.refused
   return {
     ...result,
     scenario: scenario.name,
     strategy,
     ...(about === undefined ? {} : { about }),
-    ...(chaos?.verdict.outcome === 'inconclusive' ? { inconclusive: true } : {}),
+    ...(chaos?.verdict.outcome === 'inconclusive' || unchecked.length > 0 ? { inconclusive: true } : {}),
+    ...(unchecked.length > 0 ? { unchecked } : {}),
     ...(judged === undefined ? {} : { judged }),
     ...(played.plan ? { plan: played.plan, faults: summarize(played.plan) } : {}),
     deviations: formatDeviations(schedule?.deviations ?? []),
@@ -120,7 +123,8 @@ export function checkSpec({ seed, scenario, strategy = 'random', schedule, plan,
 
 /**
  * The points of a spec, for `directed:1` and so on, the most telling first. Throws 'InvalidOption' for a scenario without points and for targets
- * that mean nobody, 'ReferenceFailed' when the run fails without faults, and 'NotDeterministic' when the seed does not decide it.
+ * that mean nobody, 'ReferenceFailed' when the run fails without faults, 'NotDeterministic' when the seed does not decide it, and
+ * 'NoPoints' when there is nothing to test.
  */
 export async function directedPoints(spec: RunSpec, around: Surroundings): Promise<readonly Point[]> {
   const scenario = checkSpec(spec, around.scenario)
@@ -131,6 +135,11 @@ export async function directedPoints(spec: RunSpec, around: Surroundings): Promi
     throw new CodedError(
       'NotDeterministic',
       `Scenario "${scenario.name}" is not deterministic: the same seed produced hashes ${hash} and ${again.result.hash}. Check for real timers, I/O, Date.now() or Math.random().`,
+    )
+  if (points.length === 0)
+    throw new CodedError(
+      'NoPoints',
+      `Scenario "${scenario.name}" has no fault injection points: its controllers neither wrote nor observed a change in the run without faults`,
     )
   return byVariety(points)
 }

@@ -39,6 +39,8 @@ export interface Stagehand {
   violated(violation: Violation, actor?: string): void
   /** Records in the trace a fault that the scenario causes by its own means. */
   recordFault(actor: string, detail: string): void
+  /** Adds to the result's `warnings`. */
+  warn(text: string): void
   /** Observes the replicas' Raft state and proposes membership changes. */
   readonly raft: Pick<RaftWindow, 'onView' | 'change'>
   /** Simulates a power failure: the replicas crash and lose some or all of their unsynced data. */
@@ -60,7 +62,11 @@ const hindsightMs = 0.01
 /** Whose column of a trace that has it. */
 const judge = 'judge'
 
+/** The actor that sends the scenario's requests and runs its checks. */
+export const stagehandName = 'cluster'
+
 interface Behind {
+  readonly warn: Stagehand['warn']
   readonly scenery: Scenery
   readonly replicas: readonly string[]
   readonly traced: boolean
@@ -72,10 +78,10 @@ interface Behind {
 export async function createStagehand(
   host: SimHost,
   supervisor: Supervisor,
-  { replicas, scenery, traced, mark, onSupervision }: Behind,
+  { replicas, scenery, traced, mark, warn, onSupervision }: Behind,
 ): Promise<Stagehand> {
   let joined: Context | undefined
-  await host.join<NoProtocol>('cluster', {
+  await host.join<NoProtocol>(stagehandName, {
     role: 'cluster',
     init(own) {
       joined = own
@@ -108,6 +114,7 @@ export async function createStagehand(
     insight: host,
     join: async (name, behaviour) => void (await host.join(name, behaviour)),
     traced,
+    warn,
     violated(violation, actor = 'cluster') {
       const now = context.clock.monotonic()
       const { timeMs = now } = violation

@@ -14,13 +14,14 @@ import { describe } from '../trace/describe.js'
 import type { TraceHeader, TracePresentation } from '../trace/event.js'
 import type { TraceRecorder } from '../trace/recorder.js'
 import { createScenery, loadBehaviours, type Scenery } from './behaviours.js'
+import { type Crash, createCrashWatch, type ExpectedCrash, givingUpOf } from './crash-watch.js'
 import { type Casting, createSimHost, type SimHost } from './host.js'
 import { createWire, type WireSettings } from './link.js'
 import { withMutants } from './mutants.js'
 import { castOwnActor, type OwnActor, withOwnActors } from './own-actor.js'
 import type { Schedule } from './schedule/strategy.js'
 import { withSettings } from './settings.js'
-import { createStagehand, type Stagehand } from './stagehand.js'
+import { createStagehand, type Stagehand, stagehandName } from './stagehand.js'
 import { createTimeline, type Timeline, type Turn } from './timeline.js'
 
 export interface SimulateOptions {
@@ -54,6 +55,8 @@ export interface SimulateOptions {
   readonly trace?: TraceRecorder
   /** Actors of the scenario's own. */
   readonly own?: readonly OwnActor[] | undefined
+  /** See createCrashWatch(). */
+  readonly expectedCrashes?: readonly ExpectedCrash[] | undefined
   /** Reads along (listen.ts), where nothing is recorded. */
   readonly observer?: StageObserver | undefined
   /** Changes what is played for whom, as who wants to know its instance does. */
@@ -81,6 +84,10 @@ export interface SimulationResult {
   readonly hash: string
   readonly events: number
   readonly virtualMs: number
+  /** The actors that crashed. Kills are not listed. Absent if there were none. */
+  readonly crashes?: readonly Crash[]
+  /** What looks wrong but does not decide the run, such as a supervisor that gave up. Absent if there is nothing. */
+  readonly warnings?: readonly string[]
 }
 
 /** Virtual time after which a run that is not done has failed. */
@@ -100,6 +107,11 @@ export async function simulate(options: SimulateOptions, scenario: (hand: Stageh
   const timeline = createTimeline(options)
   const scenery = createScenery(timeline)
   const { onLog, trace } = options
+  const watch = createCrashWatch(options.expectedCrashes)
+  const warnings = new Set<string>()
+  const fail = (message: string): void => {
+    over ??= { ok: false, message }
+  }
   const host = createSimHost({
     timeline,
     wire: createWire(timeline, options.wire),
@@ -108,6 +120,14 @@ export async function simulate(options: SimulateOptions, scenario: (hand: Stageh
       const casting = castOwnActor(spec, options.own) ?? scenery.cast(spec)
       return options.recast?.(spec, casting) ?? casting
     },
+    onExit({ name }, reason) {
+      // In a simulation, only an injected fault makes an actor hang or run out of memory.
+      if (over || reason.type !== 'crashed') return
+      const { message, programmingError } = reason
+      if (name === stagehandName) return fail(programmingError ? `${message}\n  ${programmingError}` : message)
+      const failure = watch.exited(name, reason)
+      if (failure !== undefined) fail(failure)
+    },
     ...(onLog ? { onLog } : {}),
     // What ends with the world is no event of the run.
     ...(trace ? { trace: { describe, stage: (event) => (over ? undefined : trace.stage(event)) } } : {}),
@@ -115,17 +135,19 @@ export async function simulate(options: SimulateOptions, scenario: (hand: Stageh
   })
   let over: { readonly ok: boolean; readonly message: string } | undefined
   let hand: Stagehand | undefined
-  play({ timeline, host, scenery }, options, (own) => scenario((hand = own))).then(
+  play({ timeline, host, scenery, warn: (text) => void warnings.add(text) }, options, (own) => scenario((hand = own))).then(
     () => {
-      over = { ok: true, message: '' }
+      over ??= { ok: true, message: '' }
     },
-    (error) => {
-      over = { ok: false, message: messageOf(error) }
-    },
+    (error) => fail(messageOf(error)),
   )
   if (options.drive) await options.drive({ timeline, host, hand: () => hand, over: () => over })
   else await timeline.run(() => over !== undefined || options.signal?.aborted === true, { virtualMs: virtualMsMax, events: eventsMax })
-  over ??= { ok: false, message: 'the scenario did not end' }
+  over ??= {
+    ok: false,
+    message: `the scenario did not end${options.drive || options.signal?.aborted ? '' : `: ${whyUnfinished(timeline)}`}`,
+  }
+  const crashes = watch.crashes()
   const { ok, message } = over
   if (!ok) trace?.mark('violation', timeline.clock.monotonic(), 'cluster', message)
   const result = {
@@ -135,6 +157,8 @@ export async function simulate(options: SimulateOptions, scenario: (hand: Stageh
     hash: timeline.hash(),
     events: timeline.events,
     virtualMs: Math.round(timeline.clock.monotonic()),
+    ...(crashes.length > 0 && { crashes }),
+    ...(warnings.size > 0 && { warnings: [...warnings] }),
   }
   // A sweep plays many worlds on one thread: this one must not linger in what still waits in it.
   host.close()
@@ -142,8 +166,22 @@ export async function simulate(options: SimulateOptions, scenario: (hand: Stageh
   return result
 }
 
+function whyUnfinished(timeline: Timeline): string {
+  if (timeline.events >= eventsMax) return `it reached the limit of ${eventsMax} events`
+  const advice = 'A simulation does not wait for real timers or I/O.'
+  if (timeline.upcoming().candidates.length === 0) return `it is still waiting, and no message or timer is left. ${advice}`
+  return `it reached the limit of ${virtualMsMax / 60_000} virtual minutes. ${advice}`
+}
+
+interface Parts {
+  readonly timeline: Timeline
+  readonly host: SimHost
+  readonly scenery: Scenery
+  readonly warn: (text: string) => void
+}
+
 async function play(
-  { timeline, host, scenery }: { readonly timeline: Timeline; readonly host: SimHost; readonly scenery: Scenery },
+  { timeline, host, scenery, warn }: Parts,
   options: SimulateOptions,
   scenario: (hand: Stagehand) => Promise<void>,
 ): Promise<void> {
@@ -166,6 +204,8 @@ async function play(
       onEvent: (event) => {
         const { at, type, name, incarnation, reason } = event
         onLog?.({ at, level: 'info', actor: 'supervisor', message: `${name} ${type}`, fields: { incarnation, reason: reason?.message } })
+        const gaveUp = givingUpOf(event)
+        if (gaveUp) warn(gaveUp)
         for (const listener of [...listeners]) listener(event)
       },
     },
@@ -175,6 +215,7 @@ async function play(
     await createStagehand(host, supervisor, {
       replicas: replicaNames(replicas),
       scenery,
+      warn,
       onSupervision: (listener) => {
         listeners.add(listener)
         return { cancel: () => void listeners.delete(listener) }

@@ -1,10 +1,11 @@
 /** Wraps a user's actor as an instance of a kernel behaviour. */
 import { sleep } from '../base/clock.js'
-import { CodedError, codeOf, fromWire } from '../base/errors.js'
+import { CodedError, codeOf, fromWire, messageOf } from '../base/errors.js'
 import type { Instance, Received } from '../kernel/behaviour.js'
 import type { CallOptions, Context } from '../kernel/context.js'
 import type { Protocol } from '../kernel/protocol.js'
-import { atLeast, callable, check, checkOptions } from './definition.js'
+import type { Enter } from '../sim/own-actor.js'
+import { atLeast, callable, check, checkOptions, scenarioName } from './definition.js'
 import type { ActorContext, Environment, StableStorage, WorkerDefinition } from './types.js'
 
 /** The port behind one actor's stable storage. */
@@ -13,21 +14,24 @@ export interface StorageFile {
   write(json: string): void
 }
 
-/** Runs the user's code, so that its unhandled rejections can be attributed to it. */
-type Enter = <T>(run: () => T) => T
-
-/** The port that sends unhandled rejections to `handle`, for code that shares a thread. */
-export type RejectionScope = (signal: AbortSignal, handle: (error: unknown) => void) => Enter
-
-/** Throws a plain error, so that a misspelled name is not mistaken for an actor that is down. */
+/** Not a CodedError, so that a misspelled name is not mistaken for an actor that is down. */
 export function checkName(name: string, names: readonly string[]): void {
-  if (!names.includes(name)) throw new Error(`Unknown actor "${name}"; the actors are: ${names.join(', ')}`)
+  if (!names.includes(name)) throw new ReferenceError(`Unknown actor "${name}"; the actors are: ${names.join(', ')}`)
+}
+
+/** A wrong argument is a programming error. As a CodedError it would go to the actor's caller, which may take it for a refusal. */
+function checkUsage(checks: () => void): void {
+  try {
+    checks()
+  } catch (error) {
+    throw Object.assign(new TypeError(messageOf(error)), { code: codeOf(error) })
+  }
 }
 
 export function createEnvironment(context: Context, names: readonly string[]): Environment {
   const { clock, random, log, signal } = context
   const call = async (name: string, method: string, message: unknown, options: CallOptions = {}): Promise<unknown> => {
-    checkOptions('call()', options, { timeoutMs: atLeast(1) })
+    checkUsage(() => checkOptions('call()', options, { timeoutMs: atLeast(1) }))
     try {
       return await context.actor(name).call(method, message, options)
     } catch (error) {
@@ -43,7 +47,7 @@ export function createEnvironment(context: Context, names: readonly string[]): E
     log,
     now: () => clock.now(),
     sleep(ms) {
-      check('sleep(): ms', ms, atLeast(0))
+      checkUsage(() => check('sleep(): ms', ms, atLeast(0)))
       return sleep(clock, ms)
     },
     actor(name) {
@@ -66,7 +70,7 @@ function createStorage(file: StorageFile, signal: AbortSignal): StableStorage {
 
 function createActorContext(context: Context, names: readonly string[], file: StorageFile, enter: Enter): ActorContext {
   const timer = (kind: 'after' | 'every', minMs: number) => (ms: number, run: () => unknown) => {
-    check(`${kind}(): ms`, ms, atLeast(minMs))
+    checkUsage(() => check(`${kind}(): ms`, ms, atLeast(minMs)))
     return context.clock[kind](ms, () => context.spawn('timer', async () => void (await enter(run))))
   }
   return {
@@ -100,13 +104,9 @@ export async function startWorker(
   if (!definition) throw new Error(`The module did not define "${name}" when this thread loaded it`)
   const actorContext = createActorContext(context, [...workers.keys()], file, enter)
   const handlers = await enter(() => definition.actor(actorContext, structuredClone(definition.config) as never))
-  check(`The return value of actor "${name}"`, handlers, [
-    'an object of message handlers',
-    (value) => typeof value === 'object' && value !== null,
-  ])
+  checkUsage(() => checkHandlers(name, handlers))
   const [calls, casts] = [Object.create(null), Object.create(null)]
   for (const [method, handler] of Object.entries(handlers)) {
-    check(`Handler "${method}" of actor "${name}"`, handler, callable)
     // Not async: a handler that throws at once must crash the actor before it takes its next message.
     const handle = (message: never, { from }: Received): unknown => {
       try {
@@ -122,5 +122,28 @@ export async function startWorker(
       context.spawn(method, async () => void (await result))
     }
   }
-  return { calls, casts, inspect: () => ({ storage: readAll(file) }) }
+  return {
+    calls: withMissingHandlers(calls, name, 'call'),
+    casts: withMissingHandlers(casts, name, 'cast'),
+    inspect: () => ({ storage: readAll(file) }),
+  }
+}
+
+function checkHandlers(name: string, handlers: object): void {
+  check(`The return value of actor "${name}"`, handlers, [
+    'an object of message handlers',
+    (value) => typeof value === 'object' && value !== null,
+  ])
+  for (const [method, handler] of Object.entries(handlers)) check(`Handler "${method}" of actor "${name}"`, handler, callable)
+}
+
+/** A message without a handler is a programming error. Only the scenario's call gets 'NoSuchMethod', because it may be checking for that. */
+function withMissingHandlers<T extends Record<string, unknown>>(handlers: T, name: string, type: 'call' | 'cast'): T {
+  const missing =
+    (method: string) =>
+    (_: unknown, { from }: Received): never => {
+      const problem = `"${name}" has no handler "${method}" for a ${type} from "${from.name}"; its handlers are: ${Object.keys(handlers).join(', ') || 'none'}`
+      throw type === 'call' && from.name === scenarioName ? new CodedError('NoSuchMethod', problem) : new TypeError(problem)
+    }
+  return new Proxy(handlers, { get: (_, method) => handlers[String(method)] ?? missing(String(method)) })
 }

@@ -1,6 +1,7 @@
 /** Builds and validates the definition of a system. Definitions are plain objects, so any copy of the package can run them. */
 import { CodedError, messageOf } from '../base/errors.js'
 import type { SupervisorSpec } from '../kernel/supervision/child-spec.js'
+import { problemOfExpectedCrashes } from '../sim/crash-watch.js'
 import type { TracePresentation } from '../trace/event.js'
 import type {
   Actor,
@@ -17,6 +18,8 @@ export type Rule = readonly [expected: string, holds: (value: unknown) => boolea
 export const text: Rule = ['a string', (value) => typeof value === 'string']
 export const callable: Rule = ['a function', (value) => typeof value === 'function']
 export const atLeast = (min: number): Rule => [`a number of at least ${min}`, (value) => Number.isFinite(value) && Number(value) >= min]
+export const positiveInteger: Rule = ['a positive integer', (value) => Number.isInteger(value) && Number(value) > 0]
+export const signalRule: Rule = ['an AbortSignal', (value) => typeof (value as AbortSignal | null)?.aborted === 'boolean']
 const oneOf = (...values: readonly unknown[]): Rule => [`one of ${values.join(', ')}`, (value) => values.includes(value)]
 const typeOf = (value: unknown): unknown => (value as { type?: unknown } | undefined)?.type
 const object: Rule = ['an object', (value) => typeof value === 'object' && value !== null && !Array.isArray(value)]
@@ -36,6 +39,10 @@ export function checkOptions(caller: string, options: object, rules: Readonly<Re
       throw new CodedError('InvalidOption', `${caller}: unknown option "${name}"; valid options: ${Object.keys(rules).join(', ')}`)
     if (value !== undefined && rules[name]) check(`${caller}: ${name}`, value, rules[name])
   }
+}
+
+export function checkSignal(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw new CodedError('Aborted', 'The run was aborted', { cause: signal.reason })
 }
 
 /** An actor as the child of a supervisor. */
@@ -73,7 +80,7 @@ const reservedNames = [scenarioName, 'cluster', 'root', 'troupe']
 
 /** A supervision tree and the scenario to run against it. Make it a module's default export. */
 export function defineSystem(options: SystemOptions): SystemDefinition {
-  checkOptions('defineSystem()', options, { title: text, question: text, root: undefined, scenario: undefined })
+  checkOptions('defineSystem()', options, { title: text, question: text, root: undefined, scenario: undefined, expectedCrashes: undefined })
   check('defineSystem(): root', options.root, ['made by supervisor()', (root) => typeOf(root) === 'supervisor'])
   check('defineSystem(): scenario', options.scenario, callable)
   const taken = new Set(reservedNames)
@@ -85,6 +92,8 @@ export function defineSystem(options: SystemOptions): SystemDefinition {
       )
     taken.add(name)
   }
+  const problem = problemOfExpectedCrashes(options.expectedCrashes, [...workersOf(options).keys()])
+  if (problem) throw new CodedError('InvalidOption', `defineSystem(): ${problem}`)
   return { ...options, type: 'actor-system' }
 }
 
@@ -99,7 +108,7 @@ function descendantsOf({ children }: SupervisorDefinition): [string, WorkerDefin
   return Object.entries(children).flatMap((entry) => [entry, ...(entry[1].type === 'supervisor' ? descendantsOf(entry[1]) : [])])
 }
 
-export function workersOf({ root }: SystemDefinition): ReadonlyMap<string, WorkerDefinition> {
+export function workersOf({ root }: SystemOptions): ReadonlyMap<string, WorkerDefinition> {
   return new Map(descendantsOf(root).flatMap(([name, child]) => (child.type === 'worker' ? [[name, child]] : [])))
 }
 

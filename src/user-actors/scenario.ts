@@ -1,16 +1,18 @@
 /** Starts a system's tree and runs its scenario. The same code drives threads and the simulator. */
 import { type Clock, sleep, type Timer } from '../base/clock.js'
-import { CodedError, messageOf } from '../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { createRandom } from '../base/random.js'
 import type { Behaviour } from '../kernel/behaviour.js'
 import type { Context } from '../kernel/context.js'
-import type { ActorFault, MessageFault } from '../kernel/faults.js'
 import type { FaultHost } from '../kernel/host.js'
 import type { NoProtocol } from '../kernel/protocol.js'
 import type { Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
-import { checkName, createEnvironment, type RejectionScope } from './behaviour.js'
+import type { RejectionScope } from '../sim/own-actor.js'
+import { checkName, createEnvironment } from './behaviour.js'
 import { atLeast, callable, check, checkOptions, type Launch, role, scenarioName, supervisorSpec, workersOf } from './definition.js'
-import type { Heal, Names, System, SystemDefinition } from './types.js'
+import { awaitCrashReports, drain } from './drain.js'
+import { createFaults, type FaultLog } from './faults.js'
+import type { Environment, System, SystemDefinition } from './types.js'
 
 export interface ScenarioHost {
   readonly seed: string
@@ -21,6 +23,9 @@ export interface ScenarioHost {
   readonly rejectionScope: RejectionScope
   join(name: string, behaviour: Behaviour<NoProtocol, undefined, undefined>): Promise<void>
   recordFault(actor: string, detail: string): void
+  warn(text: string): void
+  /** Makes the run inconclusive. */
+  onUnchecked(reason: string): void
 }
 
 /** Longer than the simulator takes to announce a start to the other actors, under any schedule. */
@@ -40,17 +45,33 @@ export async function runScenario(definition: SystemDefinition, host: ScenarioHo
     await supervisor.startChild(supervisor.tree().name, { ...supervisorSpec('root', definition.root, host.launch), onGiveUp: 'degrade' })
     checkRoot(supervisor)
     await sleep(context.clock, announceMs)
-    const system = createSystem(context, [...workersOf(definition).keys()], host)
+    const progress: Progress = { faults: { acted: 0, idle: new Map() }, waits: new Set() }
+    const system = createSystem(context, [...workersOf(definition).keys()], host, progress)
     const value = await new Promise((resolve, reject) => {
       const fail = (cause: unknown) => reject(new Error(`Unhandled rejection in the scenario: ${messageOf(cause)}`, { cause }))
       const enter = host.rejectionScope(context.signal, fail)
-      enter(async () => definition.scenario(system)).then(resolve, reject)
+      enter(async () => definition.scenario(system))
+        .then((returned) => drain(supervisor, context.clock).then(() => returned))
+        .then(resolve, reject)
     })
     checkRoot(supervisor)
+    reportUnfinished(progress, host)
     return value
   } catch (error) {
+    await awaitCrashReports(supervisor)
     throw new CodedError('Violated', [messageOf(error), ...crashesIn(supervisor.tree())].join('\n'), { cause: error })
   }
+}
+
+interface Progress {
+  readonly faults: FaultLog
+  /** The until() calls that have not ended. */
+  readonly waits: Set<{ readonly what: string }>
+}
+
+function reportUnfinished({ faults, waits }: Progress, host: ScenarioHost): void {
+  for (const { what } of waits) host.warn(`The scenario returned while it was waiting until ${what}. Is an await missing?`)
+  for (const fault of faults.idle.values()) host[faults.acted > 0 ? 'warn' : 'onUnchecked'](`${fault} never affected a message`)
 }
 
 function checkRoot(supervisor: Supervisor): void {
@@ -63,23 +84,44 @@ function crashesIn({ name, lastExit, children }: TreeNode): string[] {
   return [...(failed ? [`${name} ${lastExit.type}: ${lastExit.message}`] : []), ...children.flatMap(crashesIn)]
 }
 
-function createSystem(context: Context, names: readonly string[], host: ScenarioHost): System {
+function createSystem(context: Context, names: readonly string[], host: ScenarioHost, { faults, waits }: Progress): System {
+  const environment = createEnvironment(context, names)
   return {
-    ...createEnvironment(context, names),
-    ...createFaults(names, host.faults),
+    ...environment,
+    ...createFaults(names, host.faults, faults),
+    actor: (name) => warnOfMissingHandlers(environment.actor(name), host) as never,
     // The hosts seed their actors differently. This way a seed chooses the same faults on both.
     random: createRandom(`${host.seed}/${scenarioName}`),
-    until: (what, holds, options = {}) => until(context, what, holds, options),
+    until(what, holds, options = {}) {
+      const wait = { what }
+      waits.add(wait)
+      return until(context, what, holds, options).finally(() => waits.delete(wait))
+    },
     async kill(name) {
       checkName(name, names)
+      faults.acted++
       host.recordFault(name, 'killed by the scenario')
       await host.supervisor.kill(name, 'killed by the scenario')
     },
     async restart(name) {
       checkName(name, names)
+      faults.acted++
       await host.supervisor.restart(name)
       await sleep(context.clock, announceMs)
     },
+  }
+}
+
+/** A scenario often ignores the errors of its calls, because it kills their receivers. */
+function warnOfMissingHandlers(ref: ReturnType<Environment['actor']>, host: ScenarioHost): object {
+  const call = ref.call as (...args: unknown[]) => Promise<unknown>
+  return {
+    cast: ref.cast,
+    call: (...args: unknown[]) =>
+      call(...args).catch((error: unknown) => {
+        if (codeOf(error) === 'NoSuchMethod') host.warn(messageOf(error))
+        throw error
+      }),
   }
 }
 
@@ -109,40 +151,4 @@ function within(clock: Clock, ms: number, result: unknown): Promise<unknown> {
     timer = clock.after(ms, () => reject(new Error('the check did not return')))
   })
   return Promise.race([result, expired]).finally(() => timer.cancel())
-}
-
-function createFaults(names: readonly string[], faults: FaultHost): Pick<System, 'pause' | 'partition' | 'delay' | 'drop' | 'duplicate'> {
-  let injected = 0
-  const list = (given: Names): readonly string[] => {
-    const all = [given].flat()
-    for (const name of all) checkName(name, names)
-    return all
-  }
-  const inject = async (actors: Names, fault: ActorFault | MessageFault): Promise<Heal> => {
-    const id = `#${++injected}${'peers' in fault ? ` to ${fault.peers.join(', ')}` : ''}`
-    const targets = list(actors)
-    await Promise.all(targets.map((name) => faults.fault(name, { ...fault, id })))
-    return async () => void (await Promise.all(targets.map((name) => faults.heal(name, id))))
-  }
-  const unreliable =
-    (type: 'drop' | 'duplicate') =>
-    async (from: Names, to: Names, probability = 1) => {
-      check(`${type}(): the probability`, probability, ['from 0 to 1', () => probability >= 0 && probability <= 1])
-      return inject(from, { layer: 'message', type, peers: list(to), probability })
-    }
-  return {
-    pause: (actors) => inject(actors, { layer: 'actor', type: 'pause' }),
-    drop: unreliable('drop'),
-    duplicate: unreliable('duplicate'),
-    async delay(from, to, delayMs) {
-      check('delay(): ms', delayMs, atLeast(0))
-      return inject(from, { layer: 'message', type: 'delay', peers: list(to), delayMs, jitterMs: 0, probability: 1 })
-    },
-    async partition(one, other) {
-      const [left, right] = [list(one), list(other)]
-      const cut = (from: Names, peers: readonly string[]) => inject(from, { layer: 'message', type: 'cut', peers })
-      const heals = await Promise.all([cut(left, right), cut(right, left)])
-      return async () => void (await Promise.all(heals.map((heal) => heal())))
-    },
-  }
 }

@@ -1,18 +1,18 @@
 /** A user's system as a scenario of the simulator, with no cluster in it. */
 import type { Context } from '../kernel/context.js'
-import { type OwnActor, ownActorEntry } from '../sim/own-actor.js'
+import { type OwnActor, ownActorEntry, type RejectionScope, reportingTimers } from '../sim/own-actor.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
-import { type RejectionScope, type StorageFile, startWorker } from './behaviour.js'
+import { type StorageFile, startWorker } from './behaviour.js'
 import { presentationOf, role, workersOf } from './definition.js'
 import { runScenario } from './scenario.js'
 import type { SystemDefinition } from './types.js'
 
 export function systemScenario(definition: SystemDefinition, rejectionScope: RejectionScope, onValue?: (value: unknown) => void): Scenario {
   const workers = workersOf(definition)
-  const ownActor = (name: string): OwnActor => {
+  const ownActor = (name: string, scope: RejectionScope): OwnActor => {
     let stored: string | undefined
     const file: StorageFile = { read: () => stored, write: (json) => void (stored = json) }
-    const init = (context: Context) => startWorker(context, workers, file, rejectionScope(context.signal, context.crash))
+    const init = (context: Context) => startWorker(context, workers, file, scope(context.signal, context.crash))
     return { name, startedByScenario: true, behaviour: { role, init } }
   }
   return {
@@ -22,16 +22,19 @@ export function systemScenario(definition: SystemDefinition, rejectionScope: Rej
     cast: 'none',
     takesNoPlan: true,
     exhaustible: true,
-    own: () => [...workers.keys()].map(ownActor),
-    async play({ supervisor, stage, join, recordFault }, { seed, explore }) {
+    own: (onUnchecked) =>
+      [...workers.keys()].map((name) => ownActor(name, reportingTimers(rejectionScope, `Actor "${name}"`, onUnchecked))),
+    expectedCrashes: definition.expectedCrashes,
+    async play({ supervisor, stage, join, recordFault, warn }, { seed, explore, onUnchecked = () => {} }) {
       const scenario: SystemDefinition['scenario'] = (system) => {
         explore?.()
         return definition.scenario(system)
       }
       const launch = { entry: ownActorEntry, config: undefined }
+      const scope = reportingTimers(rejectionScope, 'The scenario', onUnchecked)
       const value = await runScenario(
         { ...definition, scenario },
-        { seed, launch, supervisor, faults: stage.faults, join, recordFault, rejectionScope },
+        { seed, launch, supervisor, faults: stage.faults, join, recordFault, warn, onUnchecked, rejectionScope: scope },
       )
       onValue?.(value)
     },

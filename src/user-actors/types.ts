@@ -2,6 +2,7 @@
 import type { Timer } from '../base/clock.js'
 import type { Logger } from '../base/log.js'
 import type { Random } from '../base/random.js'
+import type { ExpectedCrash } from '../sim/crash-watch.js'
 
 /** Message handlers by name. Each takes the message and the sender's name. Other messages are handled while one awaits. */
 export type Handlers = Record<string, (message: never, from: string) => unknown>
@@ -114,6 +115,8 @@ export interface SystemOptions {
   readonly root: SupervisorDefinition
   /** Runs when every actor has started. The run ends when it returns, and fails if it throws. */
   readonly scenario: (system: System) => unknown
+  /** If it is set, any other crash fails the run. Otherwise only failed assertions and programming errors do. */
+  readonly expectedCrashes?: readonly ExpectedCrash[]
 }
 
 export interface SystemDefinition extends SystemOptions {

@@ -26,7 +26,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   jobs: {
     may: ['base', 'api', 'chaos', 'client'],
     also: [
-      '^src/sim/(run|exhaust|own-scenario|own-controller|stagehand|scenarios/(scenario|catalogue))[.]ts$',
+      '^src/sim/(run|exhaust|tally|crash-watch|own-scenario|own-controller|stagehand|scenarios/(scenario|catalogue))[.]ts$',
       '^src/kernel/thread/(platform|pool)[.]ts$',
       '^src/cluster/entries[.]ts$',
       '^src/user-actors/(definition|simulation)[.]ts$',
@@ -136,7 +136,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['join', 'dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
-      '^src/(index|sim/(run|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|process-identity|argument-files))[.]ts$',
+      '^src/(index|sim/(run|tally|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|process-identity|argument-files))[.]ts$',
       '^src/federation/(protocol|drivers/members)[.]ts$',
       // Upstream's flags are taken apart where they are typed; the tables are the cluster's.
       '^src/cluster/arguments/(catalogue|config-file|parse)[.]ts$',

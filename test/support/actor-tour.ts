@@ -86,6 +86,7 @@ async function supervision(system) {
 // biome-ignore lint/style/noDefaultExport: a system is loaded from the default export
 export default defineSystem({
   title: 'Tour',
+  expectedCrashes: [{ message: /a bug/ }, { actor: 'right' }],
   root: supervisor({
     a: worker(node, { config: { size: 1 } }),
     b: worker(node, { restart: 'transient' }),

@@ -3,6 +3,7 @@
 import { type Coverage, missing } from '../../sim/coverage.js'
 import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
+import { hasCrashed, isInconclusive } from '../../sim/tally.js'
 import { print, table } from '../output.js'
 
 export interface Played {
@@ -12,14 +13,38 @@ export interface Played {
 
 export function show({ spec, result }: Played, json: boolean): void {
   const { coverage: _, ...told } = result
-  print(told, json, ({ seed, ok, hash, events, virtualMs, message, strategy, about, faults, inconclusive, judged }) =>
+  print(told, json, ({ seed, ok, hash, events, virtualMs, message, strategy, about, faults, judged }) =>
     [
-      `seed ${seed}  ${ok ? (inconclusive ? 'ok, but a fault never took effect' : 'ok') : 'FAILED'}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${
+      `seed ${seed}  ${verdictOf(result)}  hash ${hash}  ${events} events  ${(virtualMs / 1000).toFixed(3)} s virtual${
         judged === undefined ? '' : `  ${judged} operations checked`
       }${spec.strategy === strategy && !strategy.startsWith('directed') ? '' : `  ${strategy}`}${about === undefined ? '' : `  ${about}`}`,
-      ...(ok ? [] : [message, ...(faults ? [`faults: ${faults}`] : []), `replay: ${replayLine(spec)}`]),
+      ...(ok ? [] : [message]),
+      ...remarksOn(result),
+      ...(!ok && faults ? [`faults: ${faults}`] : []),
+      ...(!ok || hasCrashed(result) ? [`replay: ${replayLine(spec)}`] : []),
     ].join('\n'),
   )
+}
+
+function verdictOf(result: RunResult): string {
+  if (!result.ok) return 'FAILED'
+  if (isInconclusive(result)) return 'INCONCLUSIVE'
+  if (hasCrashed(result)) return 'ok, but an actor crashed'
+  return result.inconclusive ? 'ok, but a fault never took effect' : 'ok'
+}
+
+/** One line for each crash that the message does not name, each warning, and each thing that was not checked. */
+export function remarksOn({ message = '', crashes = [], warnings = [], unchecked = [] }: Partial<RunResult>): string[] {
+  return [
+    ...crashes
+      .filter((crash) => !message.includes(`${crash.actor} crashed: ${crash.message}`))
+      .map(
+        ({ actor, message, count, expected }) =>
+          `${expected ? 'expected ' : ''}crash: ${actor}${count > 1 ? ` (${count} times)` : ''}: ${message}`,
+      ),
+    ...warnings.map((warning) => `warning: ${warning}`),
+    ...unchecked.map((reason) => `not checked: ${reason}`),
+  ]
 }
 
 /** Tables of what a sweep went through, and what it never saw. */

@@ -1,9 +1,12 @@
 /** Many simulated runs over all cores, shown in their own order whatever order they finish in. */
 import { availableParallelism } from 'node:os'
+import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { jobsEntry } from '../../cluster/entries.js'
 import { createJobPool } from '../../kernel/thread/pool.js'
 import { type Coverage, mergeCoverage } from '../../sim/coverage.js'
+import { replayLine } from '../../sim/replay-line.js'
 import type { RunResult, RunSpec } from '../../sim/run.js'
+import { hasCrashed, isInconclusive } from '../../sim/tally.js'
 import type { Played } from './sim-show.js'
 
 export interface SweepOptions {
@@ -20,6 +23,8 @@ export interface SweepOptions {
 export interface Swept {
   readonly failed: readonly Played[]
   readonly runs: number
+  /** The number of runs that neither failed nor passed. */
+  readonly inconclusive: number
   readonly coverage: Coverage | undefined
   /** Whether Ctrl-C ended it: the rest was not played. */
   readonly interrupted: boolean
@@ -47,7 +52,7 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
   const failed: Played[] = []
   const progress = createProgress(what, of)
   let coverage: Coverage | undefined
-  let [runs, events, virtualMs] = [0, 0, 0]
+  let [runs, inconclusive, crashed, events, virtualMs] = [0, 0, 0, 0, 0]
   let judged: number | undefined
   try {
     const underWay: Promise<Played>[] = []
@@ -56,14 +61,16 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
       while (more && underWay.length < aheadMax * threads) {
         const { done, value: spec } = next.next()
         if (done) more = false
-        else underWay.push(pool.run<RunResult>('simulate', spec, enough.signal).then((result) => ({ spec, result })))
+        else underWay.push(pool.run<RunResult>('simulate', spec, enough.signal).then((result) => ({ spec, result }), lost(spec)))
         // What is begun beyond the first that cannot be played is nobody's surprise.
         underWay.at(-1)?.catch(() => {})
       }
-      const played = await Promise.race([underWay.shift(), ended])
+      const played = await Promise.race([ended, underWay.shift()])
       if (!played) break
       const { result } = played
       runs++
+      if (isInconclusive(result)) inconclusive++
+      if (hasCrashed(result)) crashed++
       events += result.events
       virtualMs += result.virtualMs
       if (result.judged !== undefined) judged = (judged ?? 0) + result.judged
@@ -83,12 +90,27 @@ export async function sweep({ specs, of, what, untilFail, onRun }: SweepOptions)
     await pool.close()
   }
   const seconds = (performance.now() - startedAt) / 1000
+  const counts = [
+    `${failed.length} failed`,
+    ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
+    ...(crashed > 0 ? [`${crashed} with a crashed actor`] : []),
+  ]
   process.stderr.write(
-    `${runs} ${what} in ${seconds.toFixed(1)} s: ${failed.length} failed; ${Math.round((runs * 60) / seconds)} ${what}/min, ` +
+    `${interrupted ? 'Interrupted after ' : ''}${runs} ${what} in ${seconds.toFixed(1)} s: ${counts.join(', ')}; ${Math.round((runs * 60) / seconds)} ${what}/min, ` +
       `${Math.round(events / seconds)} events/s, ${(virtualMs / 1000 / seconds).toFixed(1)} simulated seconds per second${judged === undefined ? '' : `, ${judged} operations checked`}\n`,
   )
-  return { failed, runs, coverage, interrupted }
+  return { failed, runs, inconclusive, coverage, interrupted }
 }
+
+/** Names the run whose thread ended, as by process.exit(), an uncaught exception or a full heap. */
+const lost =
+  (spec: RunSpec) =>
+  (error: unknown): never => {
+    if (codeOf(error) !== undefined) throw error
+    throw new CodedError('Internal', `Seed ${spec.seed} ended without a result: ${messageOf(error)}\nreplay: ${replayLine(spec)}`, {
+      cause: error,
+    })
+  }
 
 function createProgress(what: string, of: number | undefined): { show(runs: number, failed: number): void; clear(): void } {
   const live = process.stderr.isTTY === true

@@ -12,10 +12,11 @@ import { nextTurn } from '../../kernel/thread/platform.js'
 import type { Coverage } from '../../sim/coverage.js'
 import type { RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
+import { isInconclusive, isNotable } from '../../sim/tally.js'
 import { exitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
 import { type KeptLog, keepLog, type LogForm } from './sim-log.js'
-import { describeCoverage, type Played, show } from './sim-show.js'
+import { describeCoverage, type Played, remarksOn, show } from './sim-show.js'
 import { sweep } from './sim-sweep.js'
 
 export interface SimOptions {
@@ -43,7 +44,19 @@ export interface SimOptions {
   readonly log?: LogForm
 }
 
-export async function sim(options: SimOptions): Promise<number> {
+export function sim(options: SimOptions): Promise<number> {
+  process.on('exit', exitedEarly)
+  return search(options).finally(() => process.off('exit', exitedEarly))
+}
+
+/** A scenario runs in this process, so its process.exit(0) would look like a pass. */
+function exitedEarly(code: number): void {
+  if (code !== exitCodes.ok) return
+  process.stderr.write('The process exited before the simulation had a result. Does the scenario call process.exit()?\n')
+  process.exitCode = exitCodes.failed
+}
+
+async function search(options: SimOptions): Promise<number> {
   // An actor's stop signal has many listeners, and here all actors are in one thread.
   setMaxListeners(0)
   checkOptions(options)
@@ -62,12 +75,12 @@ export async function sim(options: SimOptions): Promise<number> {
     if (log) process.stdout.write(log.text())
     show(played, json)
     await tellCoverage(options, played.result.coverage)
-    return ended([played], options, own)
+    return ended([played], options, own, { inconclusive: isInconclusive(played.result) })
   }
   const specs = function* () {
     for (let n = 0; seeds === undefined || n < seeds; n++) yield specOf(options, n, plan)
   }
-  const { failed, coverage, interrupted } = await sweep({
+  const { failed, runs, inconclusive, coverage, interrupted } = await sweep({
     specs: specs(),
     ...(seeds === undefined ? {} : { of: seeds }),
     what: 'seeds',
@@ -75,7 +88,8 @@ export async function sim(options: SimOptions): Promise<number> {
     onRun: (played) => show(played, json),
   })
   await tellCoverage(options, coverage)
-  return ended(failed, options, own, interrupted)
+  // Seeds are samples, and a fault need not act in each of them.
+  return ended(failed, options, own, { interrupted, inconclusive: inconclusive === runs })
 }
 
 /** Options that contradict each other, or that mean nothing together. */
@@ -91,12 +105,16 @@ function checkOptions({
   untilFail,
   coverage,
   log,
+  plan,
+  schedule,
 }: SimOptions): void {
   const refuse = (option: string, why: string): never => {
     throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
   }
   if (log !== undefined && ((seeds ?? 1) !== 1 || untilFail || strategy === 'directed' || strategy === 'exhaustive'))
     refuse('log', 'it requires a single run')
+  if ((strategy === 'directed' || strategy === 'exhaustive') && (plan ?? schedule) !== undefined)
+    refuse(plan === undefined ? 'schedule' : 'plan', `--strategy ${strategy} chooses the faults and the order of events itself`)
   if (scenario !== undefined && scenarioFile !== undefined) refuse('scenario-file', 'it conflicts with --scenario')
   const isDirected = strategy.startsWith('directed')
   if (target && !isDirected) refuse('target', 'it requires --strategy directed')
@@ -121,7 +139,7 @@ export async function planOf(text: string | undefined): Promise<Plan | undefined
 function specOf(options: SimOptions, number: number, plan: Plan | undefined): RunSpec {
   const { seed, scenario, scenarioFile, strategy, schedule, mutant, target, coverage } = options
   // Numbers count up; any other text is a seed of its own and, repeated, is numbered.
-  const own = /^\d+$/.test(seed) ? String(Number(seed) + number) : number === 0 ? seed : `${seed}/${number}`
+  const own = /^\d+$/.test(seed) ? String(BigInt(seed) + BigInt(number)) : number === 0 ? seed : `${seed}/${number}`
   return {
     seed: own,
     scenario,
@@ -168,7 +186,7 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   process.stderr.write(`Found ${all.length} fault injection points${rest}\n`)
   const counts = new Map<string, { points: number; failed: number; never: number }>()
   const byStrategy = new Map(points.map((point) => [`directed:${point.number}`, point]))
-  const { failed, coverage, interrupted } = await sweep({
+  const { failed, inconclusive, coverage, interrupted } = await sweep({
     specs: points.map(({ number }) => ({ ...spec, strategy: `directed:${number}` })),
     of: points.length,
     what: 'points',
@@ -178,36 +196,50 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
       const pattern = byStrategy.get(played.spec.strategy ?? '')?.pattern ?? ''
       const count = counts.get(pattern) ?? { points: 0, failed: 0, never: 0 }
       counts.set(pattern, { points: count.points + 1, failed: count.failed + (ok ? 0 : 1), never: count.never + (inconclusive ? 1 : 0) })
-      if (!ok || json) show(played, json)
+      if (isNotable(played.result) || played.result.warnings || json) show(played, json)
     },
   })
   const rows = [...counts].map(([pattern, count]) => [pattern, `${count.points}`, `${count.failed}`, `${count.never}`])
   process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
   await tellCoverage(options, coverage)
-  return ended(failed, options, own, interrupted)
+  const isPartial = options.points === undefined && points.length < all.length
+  if (isPartial && failed.length === 0 && !interrupted)
+    process.stderr.write(
+      `Inconclusive: ${all.length - points.length} points were not run. Set --points to run more, or to accept the limit.\n`,
+    )
+  return ended(failed, options, own, { interrupted, inconclusive: isPartial || inconclusive > 0 })
 }
 
 /** A run for each order of a small scenario. */
 async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario): Promise<number> {
   const { exhaust } = await import('../../sim/exhaust.js')
   const { json = false, orders: ordersMax, depth = 12 } = options
-  const { orders, complete, cutShort, failed } = await exhaust(
+  const { failed, ...found } = await exhaust(
     { scenario, seed: spec.seed, mutants: spec.mutants, depth, ...(ordersMax === undefined ? {} : { ordersMax }) },
     { turn: nextTurn },
   )
+  const { orders, complete, cutShort, unchecked } = found
   const whole = cutShort ? `the first ${depth} scheduling decisions` : 'the whole run'
   process.stderr.write(
     `Ran ${orders} interleavings (${complete ? `complete search of ${whole}` : `partial search of ${whole}`}): ${failed ? 'one failed' : 'none failed'}\n`,
   )
   if (!failed) {
-    if (json) process.stdout.write(`${JSON.stringify({ orders, complete, cutShort })}\n`)
-    return exitCodes.ok
+    for (const line of json ? [JSON.stringify(found)] : remarksOn(found)) process.stdout.write(`${line}\n`)
+    const isPartial = !complete && ordersMax === undefined
+    if (isPartial)
+      process.stderr.write('Inconclusive: the search is not complete. Lower --depth, or set --orders to run more or to accept the limit.\n')
+    return isPartial || unchecked ? exitCodes.inconclusive : exitCodes.ok
   }
   // Judged once more as the run that its replay line plays.
   const { calm } = await import('../../sim/exhaust.js')
   const played = await here({ ...spec, strategy: 'random', schedule: failed.schedule, plan: calm(spec.seed) }, scenario, false)
+  if (played.result.ok)
+    throw new CodedError(
+      'NotDeterministic',
+      `An interleaving failed, but its replay passed. Check for real timers, I/O, Date.now(), Math.random() or state in module variables.\n${failed.result.message}`,
+    )
   show(played, json)
-  return exitCodes.failed
+  return ended([played], options, scenario, { inconclusive: false })
 }
 
 /** Makes the first failure smaller where that was asked for. */
@@ -215,10 +247,11 @@ async function ended(
   played: readonly Played[],
   { json = false, shrink = false }: SimOptions,
   own: Scenario | undefined,
-  interrupted = false,
+  { interrupted = false, inconclusive }: { readonly interrupted?: boolean; readonly inconclusive: boolean },
 ): Promise<number> {
   const first = played.find(({ result }) => !result.ok)
-  if (!first) return interrupted ? 128 + constants.signals.SIGINT : exitCodes.ok
+  if (!first && interrupted) return 128 + constants.signals.SIGINT
+  if (!first) return inconclusive ? exitCodes.inconclusive : exitCodes.ok
   if (shrink) {
     const { minimize } = await import('../../sim/minimize.js')
     const { spec, result, tries } = await minimize(first.spec, first.result, async (spec) => (await here(spec, own, false)).result)

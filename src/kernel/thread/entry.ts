@@ -7,6 +7,7 @@ import { setMaxListeners } from 'node:events'
 import { threadId, workerData } from 'node:worker_threads'
 import { assert } from '../../base/assert.js'
 import { CodedError, messageOf, rootCauseOf, toWire } from '../../base/errors.js'
+import { programmingErrorOf } from '../../base/programming-error.js'
 import { createRandom } from '../../base/random.js'
 import { type RunningActor, startActor } from '../actor.js'
 import type { Behaviour } from '../behaviour.js'
@@ -56,7 +57,8 @@ async function playActor<P extends Protocol, Config, Ports>(
     const root = rootCauseOf(error)
     const stack = root instanceof Error ? root.stack : undefined
     const isCodedError = root instanceof CodedError
-    post({ type: 'failed', error: toWire(error), stack, isCodedError, trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
+    const about = { stack, isCodedError, programmingError: programmingErrorOf(error) }
+    post({ type: 'failed', error: toWire(error), ...about, trace: actor?.trace() ?? [], ...(culprit ? { culprit } : {}) })
     leave(1)
   }
   const stopBeat = beat(start.heartbeat, start.heartbeatPeriodMs)

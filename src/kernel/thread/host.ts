@@ -332,9 +332,10 @@ class Thread implements Incarnation, Member {
         return this.#resolveReady()
       case 'failed': {
         const { code, message: text } = message.error
-        const { culprit, stack } = message
+        const { culprit, stack, programmingError } = message
+        const causes = { ...(culprit && { culprit }), ...(programmingError && { programmingError }) }
         this.#failedWithCodedError = message.isCodedError
-        return this.#decide({ type: 'crashed', message: text, code, stack, trace: message.trace, ...(culprit ? { culprit } : {}) })
+        return this.#decide({ type: 'crashed', message: text, code, stack, trace: message.trace, ...causes })
       }
       case 'dead':
         return this.#dead()

@@ -60,6 +60,7 @@ export type FromThread =
       readonly stack?: string | undefined
       /** Whether the error's root cause is a CodedError. */
       readonly isCodedError: boolean
+      readonly programmingError: string | undefined
       readonly trace: readonly TraceEvent[]
       readonly culprit?: Culprit
     }

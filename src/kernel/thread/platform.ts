@@ -1,5 +1,5 @@
 /** The machine's clock, chance and turns: the only place where ambient time and randomness are read. */
-import { AsyncLocalStorage } from 'node:async_hooks'
+import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '../../base/clock.js'
 
@@ -56,31 +56,38 @@ export function nextTurn(run: () => void): void {
   for (; ordered < turnsAhead; ordered++) setImmediate(turn)
 }
 
-const rejectionHandler = new AsyncLocalStorage<(error: unknown) => void>()
+const scope = new AsyncLocalStorage<{ readonly handle: (error: unknown) => void; readonly onTimer: (() => void) | undefined }>()
+const timerHook = createHook({ init: (_, type) => void (type === 'Timeout' && scope.getStore()?.onTimer?.()) })
 let rejectionScopes = 0
 
 /** For other 'unhandledRejection' listeners: whether the current rejection belongs to a scope. */
-export const isInRejectionScope = (): boolean => rejectionHandler.getStore() !== undefined
+export const isInRejectionScope = (): boolean => scope.getStore() !== undefined
 
 function dispatchRejection(error: unknown): void {
-  const handle = rejectionHandler.getStore()
+  const handle = scope.getStore()?.handle
   if (handle) handle(error)
   else if (process.listenerCount('unhandledRejection') === 1) throw error
 }
 
-/** Returns a function that runs code whose unhandled rejections go to `handle` instead of ending the thread, until `signal` aborts. */
-export function rejectionScope(signal: AbortSignal, handle: (error: unknown) => void): <T>(run: () => T) => T {
+/**
+ * Returns a function that runs code whose unhandled rejections go to `handle` instead of ending the thread, until `signal` aborts.
+ * `onTimer` is called when that code starts a real timer.
+ */
+export function rejectionScope(signal: AbortSignal, handle: (error: unknown) => void, onTimer?: () => void): <T>(run: () => T) => T {
+  if (onTimer) timerHook.enable()
   if (rejectionScopes++ === 0) process.on('unhandledRejection', dispatchRejection)
   // One turn later, because the abort itself can cause rejections.
   const close = () =>
     defer(() => {
       if (--rejectionScopes > 0) return
       process.off('unhandledRejection', dispatchRejection)
-      rejectionHandler.disable()
+      scope.disable()
+      timerHook.disable()
     })
   if (signal.aborted) close()
   else signal.addEventListener('abort', close, { once: true })
-  return (run) => rejectionHandler.run(handle, run)
+  const store = { handle, onTimer }
+  return (run) => scope.run(store, run)
 }
 
 /** Enough for every actor of a default cluster. With a thousand nodes, a whole vector clock would outweigh most messages. */

@@ -45,6 +45,8 @@ export function createJobPool({
       if (waiting.length >= queueMax) throw new CodedError('Overloaded', `Cannot run "${job}": ${queueMax} jobs are already queued`)
       if (running < threadsMax) running++
       else await new Promise<void>((resolve) => waiting.push(resolve))
+      // When a thread exits during a job, Piscina may hold nothing open until it learns of that. The process would exit with 0.
+      const keepAlive = setInterval(() => {}, 60_000)
       try {
         signal?.throwIfAborted()
         if (closed) throw new CodedError('Cancelled', `Cannot run "${job}": the pool is closed`)
@@ -52,6 +54,7 @@ export function createJobPool({
         if ('error' in outcome) throw fromWire(outcome.error)
         return outcome.result
       } finally {
+        clearInterval(keepAlive)
         const next = waiting.shift()
         if (next) next()
         else running--

@@ -5,6 +5,7 @@
  */
 import { sleep } from '../../base/clock.js'
 import { CodedError } from '../../base/errors.js'
+import { programmingErrorOf } from '../../base/programming-error.js'
 import type { Invariant } from '../../chaos/invariants/invariant.js'
 import { kubernetesInvariants } from '../../chaos/invariants/kubernetes/catalogue.js'
 import { defaultMask, type EndStateMask, sameEndState } from '../../chaos/invariants/kubernetes/same-end-state.js'
@@ -64,8 +65,8 @@ export async function playJudged(hand: Stagehand, options: ScenarioOptions, scen
   const directed = reference !== undefined || onEnd !== undefined
   options.explore?.()
   const working = scenario.work(hand)
-  // It is waited for below; until then its failure is nobody's surprise.
-  working.catch(() => {})
+  // A bug in the work ends the run at once. Other failures wait for the plan's verdict, which often explains them.
+  working.catch((error: unknown) => programmingErrorOf(error) && hand.context.crash(error))
   const result = await runPlan(hand.stage, plan, {
     workload: directed ? false : scenario.workload,
     onEvent: (event) => tellAtOnce(hand, tellFault(monitor, event, clock.monotonic())),

@@ -7,6 +7,7 @@ import type { Plan } from '../../chaos/plan.js'
 import type { RandomPlanOptions } from '../../chaos/random-plan.js'
 import type { ChaosResult } from '../../chaos/result.js'
 import type { TracePresentation } from '../../trace/event.js'
+import type { ExpectedCrash } from '../crash-watch.js'
 import type { OwnActor } from '../own-actor.js'
 import type { Stagehand } from '../stagehand.js'
 import type { SimulateOptions } from '../world.js'
@@ -27,6 +28,8 @@ export interface ScenarioOptions {
   readonly reference?: readonly KubeObject[] | undefined
   /** Is told how many operations of clients were judged; 0 when the search for an order of them was given up. */
   readonly onJudged?: (operations: number) => void
+  /** Called for what could not be injected or observed. It makes the run inconclusive. */
+  readonly onUnchecked?: (reason: string) => void
   /** Is told what there is at the end, once everything has come to rest. */
   readonly onEnd?: (objects: readonly KubeObject[]) => void
   /** From here on the order of what happens is what the scenario is about: an exhaustive exploration begins to decide. */
@@ -44,7 +47,8 @@ export interface Scenario {
   /** What the seed draws of the world itself, or the scenario wants of it: how many nodes and replicas, and settings of these. */
   readonly world?: (seed: string) => Pick<SimulateOptions, 'nodes' | 'replicas' | 'store' | 'components'>
   /** Actors that it brings with it; made anew for each run. */
-  readonly own?: () => readonly OwnActor[]
+  readonly own?: (onUnchecked?: ScenarioOptions['onUnchecked']) => readonly OwnActor[]
+  readonly expectedCrashes?: readonly ExpectedCrash[] | undefined
   /** Whether it carries out any plan that it is given, and tells its end: what directed exploration asks for. */
   readonly directed?: boolean
   /** Whether its faults, if it has any, are part of it. */

@@ -41,7 +41,7 @@ export const store: Scenario = {
   description: 'runs store clients under random faults; checks linearizability, watch guarantees and Raft invariants',
   cast: 'store',
   world: storeOf,
-  async play(hand, { seed, plan: given, draw = randomPlan, onPlan, onResult, onJudged }) {
+  async play(hand, { seed, plan: given, draw = randomPlan, onPlan, onResult, onJudged, onUnchecked }) {
     const { context, stage } = hand
     const recorder = createHistoryRecorder<StoreInput, StoreOutput, StoreWatchRequest, RecordedEvent>(() => context.clock.monotonic())
     const members = watchMembers(hand)
@@ -72,6 +72,7 @@ export const store: Scenario = {
     const history = recorder.history()
     const judgement = judgeStore(history, { stepsMax: stepsOfSearchMax })
     onJudged?.(judgement.linearizability.verdict === 'unknown' ? 0 : history.operations.length)
+    if (judgement.linearizability.verdict === 'unknown') onUnchecked?.(`The linearizability check gave up after ${stepsOfSearchMax} steps`)
     for (const violation of inTime(judgement.violations)) hand.violated(violation)
     mustHold([...members.violations, ...judgement.violations])
   },

@@ -6,16 +6,30 @@ import { setMaxListeners } from 'node:events'
 import { existsSync, realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { CodedError, codeOf, messageOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { nextTurn, rejectionScope } from '../../kernel/thread/platform.js'
+import type { Crash } from '../../sim/crash-watch.js'
+import { groupRuns, isNotable } from '../../sim/tally.js'
 import type { TraceHeader, TraceRecord } from '../../trace/event.js'
 import { createTraceRecorder } from '../../trace/recorder.js'
-import { callable, check, checkOptions, isSystem, presentationOf, type Rule, text } from '../definition.js'
+import {
+  callable,
+  check,
+  checkOptions,
+  checkSignal,
+  isSystem,
+  positiveInteger,
+  presentationOf,
+  type Rule,
+  signalRule,
+  text,
+} from '../definition.js'
 import type { SystemDefinition } from '../types.js'
 import { loadSystem } from './load.js'
 
 export { CodedError } from '../../base/errors.js'
+export type { Crash, ExpectedCrash } from '../../sim/crash-watch.js'
 export { defineSystem, supervisor, worker } from '../definition.js'
 export type {
   Actor,
@@ -61,6 +75,12 @@ export interface Outcome {
   readonly message: string
   /** What the scenario returned. */
   readonly value: unknown
+  /** The actors that crashed. Kills are not listed. */
+  readonly crashes: readonly Crash[]
+  /** What looks wrong but does not decide the run, such as a supervisor that gave up. */
+  readonly warnings: readonly string[]
+  /** What could not be injected or observed. Such a run has not failed, but is no pass either. */
+  readonly unchecked: readonly string[]
 }
 
 export interface SimulatedOutcome extends Outcome {
@@ -68,14 +88,18 @@ export interface SimulatedOutcome extends Outcome {
   readonly hash: string
 }
 
-const signalRule: Rule = ['an AbortSignal', (value) => typeof (value as AbortSignal | null)?.aborted === 'boolean']
+export interface SweepOutcome {
+  readonly runs: number
+  readonly failed: readonly SimulatedOutcome[]
+  /** The other runs that had an undeclared crash. Absent if there are none. */
+  readonly crashed?: readonly SimulatedOutcome[]
+  /** The other runs with something `unchecked`. Absent if there are none. */
+  readonly inconclusive?: readonly SimulatedOutcome[]
+}
+
 const seedRule: Rule = ['a string or a number', (value) => typeof value === 'string' || Number.isFinite(value)]
 const runRules = { seed: seedRule, trace: text, onLog: callable, signal: signalRule }
 const traceRecordsMax = 2_000_000
-
-function checkSignal(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw new CodedError('Aborted', 'The run was aborted', { cause: signal.reason })
-}
 
 function pathOf(module: string | URL): string {
   const isUrl = String(module).startsWith('file:')
@@ -116,16 +140,10 @@ export async function runOnThreads(module: string | URL, options: RunOptions = {
   const definition = await loadSystem(file)
   const trace = await openTrace(options.trace)
   const { runThreads } = await import('./threads.js')
-  const outcome = await runThreads(definition, { file, seed, epochMs, recorder: trace?.recorder, signal, onLog }).then(
-    (value) => ({ seed, ok: true, message: '', value }),
-    (error) => {
-      checkSignal(signal)
-      if (codeOf(error) !== 'Violated') throw error
-      return { seed, ok: false, message: messageOf(error), value: undefined }
-    },
-  )
+  const run = { file, seed, epochMs, recorder: trace?.recorder, signal, onLog }
+  const { failure, ...found } = await runThreads(definition, run).finally(() => checkSignal(signal))
   await trace?.save({ troupeTrace: 1, source: 'cluster', epochMs, ...presentationOf(definition) })
-  return outcome
+  return { seed, ok: failure === undefined, message: failure ?? '', ...found }
 }
 
 /** Runs a system, or a module's, on this thread in virtual time. A failed run resolves with `ok: false`. */
@@ -141,27 +159,31 @@ export async function simulate(system: SystemDefinition | string | URL, options:
   const manyListeners = (target: AbortSignal): void => setMaxListeners(0, target)
   let value: unknown
   const scenario = systemScenario(definition, rejectionScope, (returned) => void (value = returned))
-  const { ok, message, hash } = await playRun(
+  const {
+    ok,
+    message,
+    hash,
+    crashes = [],
+    warnings = [],
+    unchecked = [],
+  } = await playRun(
     { seed, strategy, schedule },
     { turn: nextTurn, scenario, onLog, signal, manyListeners, ...(trace ? { trace: trace.recorder } : {}) },
   )
   checkSignal(signal)
   await trace?.save(simulationHeader(seed, scenario.presentation))
-  return { seed, ok, message, value, hash }
+  return { seed, ok, message, value, hash, crashes, warnings, unchecked }
 }
 
 /** Simulates many seeds, one after another, and returns the runs that failed. */
-export async function sweep(
-  system: SystemDefinition | string | URL,
-  options: SweepOptions,
-): Promise<{ readonly runs: number; readonly failed: readonly SimulatedOutcome[] }> {
+export async function sweep(system: SystemDefinition | string | URL, options: SweepOptions): Promise<SweepOutcome> {
   checkOptions('sweep()', options, { seeds: undefined, strategy: text, signal: signalRule })
   const { seeds, ...common } = options
-  check('sweep(): seeds', seeds, ['a positive integer', () => Number.isInteger(seeds) && seeds > 0])
-  const failed: SimulatedOutcome[] = []
+  check('sweep(): seeds', seeds, positiveInteger)
+  const notable: SimulatedOutcome[] = []
   for (let seed = 1; seed <= seeds; seed++) {
     const outcome = await simulate(system, { ...common, seed })
-    if (!outcome.ok) failed.push(outcome)
+    if (isNotable(outcome)) notable.push(outcome)
   }
-  return { runs: seeds, failed }
+  return { runs: seeds, ...groupRuns(notable) }
 }

@@ -2,12 +2,13 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { messageOf } from '../../base/errors.js'
+import { codeOf, messageOf } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { createRandom } from '../../base/random.js'
-import { createSupervisor } from '../../kernel/supervision/supervisor.js'
+import { createSupervisor, type SupervisionEvent } from '../../kernel/supervision/supervisor.js'
 import { createThreadHost } from '../../kernel/thread/host.js'
 import { createSystemClock, rejectionScope } from '../../kernel/thread/platform.js'
+import { type Crash, createCrashWatch, givingUpOf } from '../../sim/crash-watch.js'
 import type { TraceRecorder } from '../../trace/recorder.js'
 import { scenarioName, supervisor as supervisorOf, supervisorSpec } from '../definition.js'
 import { runScenario } from '../scenario.js'
@@ -26,30 +27,54 @@ export interface ThreadRun {
   readonly onLog: (record: LogRecord) => void
 }
 
-/** Settles like the scenario, after every thread has ended. */
+export interface ThreadOutcome {
+  /** Why the run failed. Undefined if it passed. */
+  readonly failure: string | undefined
+  readonly value: unknown
+  readonly crashes: readonly Crash[]
+  readonly warnings: readonly string[]
+  readonly unchecked: readonly string[]
+}
+
+/** Settles after every thread has ended. */
 export async function runThreads(
   definition: SystemDefinition,
   { file, seed, epochMs, recorder, signal, onLog }: ThreadRun,
-): Promise<unknown> {
+): Promise<ThreadOutcome> {
   const config: ThreadConfig = { file, storageDirectory: await mkdtemp(join(tmpdir(), 'troupe-actors-')) }
   const launch = { entry: 'user', config }
   const clock = createSystemClock()
   const host = createThreadHost({ entryOf: () => threadEntry, seed, watchdog: {}, heapMiBDefault: 512, onLog })
-  const supervisor = createSupervisor(supervisorSpec('troupe', supervisorOf({}), launch), { host, clock, random: createRandom(seed) })
+  const watch = createCrashWatch(definition.expectedCrashes)
+  const warnings = new Set<string>()
+  const unchecked: string[] = []
+  let failure: string | undefined
+  let isOver = false
+  let end = (): void => {}
+  const onEvent = (event: SupervisionEvent): void => {
+    // Actors stop one after another, which can crash those that still call them.
+    if (isOver) return
+    const gaveUp = givingUpOf(event)
+    if (gaveUp) warnings.add(gaveUp)
+    failure = event.type === 'ended' && event.reason ? watch.exited(event.name, event.reason) : undefined
+    isOver = failure !== undefined
+    if (isOver) end()
+  }
+  const spec = supervisorSpec('troupe', supervisorOf({}), launch)
+  const supervisor = createSupervisor(spec, { host, clock, random: createRandom(seed), onEvent })
   const mark = (kind: 'fault' | 'violation', actor: string, detail: string) =>
     recorder?.mark(kind, performance.timeOrigin + performance.now() - epochMs, actor, detail)
   if (recorder) host.record({ describer, epochMs, sink: recorder.stage })
   let guest: { leave(): Promise<void> } | undefined
-  let abort = (): void => {}
-  let failure: string | undefined
+  let value: unknown
   // The scenario's own timers do not keep the process alive while every actor is down.
   const keepAlive = clock.every(60_000, () => {})
   try {
     await supervisor.start()
     signal?.throwIfAborted()
-    return await new Promise((resolve, reject) => {
-      abort = () => reject(signal?.reason)
-      signal?.addEventListener('abort', abort)
+    value = await new Promise((resolve, reject) => {
+      end = () => resolve(undefined)
+      signal?.addEventListener('abort', end)
       runScenario(definition, {
         seed,
         launch,
@@ -58,13 +83,16 @@ export async function runThreads(
         rejectionScope,
         join: async (name, behaviour) => void (guest = await host.join(name, behaviour)),
         recordFault: (actor, detail) => mark('fault', actor, detail),
+        warn: (text) => void warnings.add(text),
+        onUnchecked: (reason) => void unchecked.push(reason),
       }).then(resolve, reject)
     })
   } catch (error) {
-    failure = messageOf(error)
-    throw error
+    if (codeOf(error) !== 'Violated') throw error
+    failure ??= messageOf(error)
   } finally {
-    signal?.removeEventListener('abort', abort)
+    isOver = true
+    signal?.removeEventListener('abort', end)
     await guest?.leave()
     // After leave(), which flushes the scenario's last messages.
     if (failure !== undefined) mark('violation', scenarioName, failure)
@@ -73,4 +101,5 @@ export async function runThreads(
     keepAlive.cancel()
     await rm(config.storageDirectory, { recursive: true, force: true })
   }
+  return { failure, value: failure === undefined ? value : undefined, crashes: watch.crashes(), warnings: [...warnings], unchecked }
 }

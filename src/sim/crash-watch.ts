@@ -1,0 +1,84 @@
+/** Lists the crashes of a run and decides which of them fail it. Runs of troupe/actors on threads use it too. */
+import type { ExitReason } from '../kernel/host.js'
+import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
+
+/** A crash matches if it meets every field that is set. */
+export interface ExpectedCrash {
+  readonly actor?: string
+  /** Part of the error's message, or a pattern. An assertion or programming error matches only an entry that sets it. */
+  readonly message?: string | RegExp
+}
+
+/** Crashes of one actor with one message. Kills are not crashes. */
+export interface Crash {
+  readonly actor: string
+  readonly message: string
+  readonly count: number
+  /** Whether `expectedCrashes` declares it. */
+  readonly expected: boolean
+}
+
+export interface CrashWatch {
+  /** Returns why the run fails, if this exit fails it. */
+  exited(actor: string, reason: ExitReason): string | undefined
+  /** In order of first occurrence. */
+  crashes(): Crash[]
+}
+
+/** Different messages that are kept for each actor. The rest are counted together. */
+const messagesMax = 20
+
+/** Without `expected`, only assertions and programming errors fail the run. With it, every crash that it does not match does. */
+export function createCrashWatch(expected?: readonly ExpectedCrash[]): CrashWatch {
+  const crashes: Crash[] = []
+  function count(crash: Omit<Crash, 'count'>): void {
+    const own = crashes.filter((one) => one.actor === crash.actor && one.expected === crash.expected)
+    const isKept = own.length < messagesMax || own.some((one) => one.message === crash.message)
+    const message = isKept ? crash.message : '(other messages)'
+    const known = own.find((one) => one.message === message)
+    if (known) crashes[crashes.indexOf(known)] = { ...known, count: known.count + 1 }
+    else crashes.push({ ...crash, message, count: 1 })
+  }
+  return {
+    crashes: () => [...crashes],
+    exited(actor, reason) {
+      const { type, message, programmingError } = reason
+      if (type === 'killed' || type === 'shutdown') return undefined
+      const isExpected = expected?.some((entry) => matches(entry, actor, reason)) === true
+      count({ actor, message, expected: isExpected })
+      const cause = programmingError ?? (expected && 'No entry of expectedCrashes matches it')
+      return isExpected || !cause ? undefined : `${actor} crashed: ${message}\n  ${cause}`
+    },
+  }
+}
+
+function matches({ actor, message }: ExpectedCrash, name: string, reason: ExitReason): boolean {
+  if (actor !== undefined && actor !== name) return false
+  if (message === undefined) return reason.programmingError === undefined
+  return typeof message === 'string' ? reason.message.includes(message) : reason.message.search(message) >= 0
+}
+
+/** A warning, if the event is that a supervisor gave up. */
+export function givingUpOf({ type, name, supervisor }: SupervisionEvent): string | undefined {
+  if (type === 'escalated') return `Supervisor "${name}" gave up after too many restarts`
+  return type === 'degraded' ? `Supervisor "${supervisor}" gave up on "${name}" after too many restarts` : undefined
+}
+
+/** What is wrong with a user's `expectedCrashes`. `actors` are the valid names; without them any name is valid. */
+export function problemOfExpectedCrashes(value: unknown, actors?: readonly string[]): string | undefined {
+  if (value === undefined) return undefined
+  if (!Array.isArray(value)) return 'expectedCrashes must be a list of { actor, message }'
+  for (const [i, entry] of value.entries()) {
+    const at = `expectedCrashes[${i}]`
+    const { actor, message, ...unknown } = typeof entry === 'object' ? { ...entry } : ({} as Record<string, unknown>)
+    const [field] = Object.keys(unknown)
+    if (field !== undefined) return `${at} has the unknown field "${field}"; valid fields: actor, message`
+    if (actor === undefined && message === undefined) return `${at} must be an object that sets actor, message or both`
+    if (actor !== undefined && !(typeof actor === 'string' && (actors?.includes(actor) ?? true)))
+      return `${at}.actor must be an actor's name${actors ? ` (${actors.join(', ')})` : ''}, got ${JSON.stringify(actor)}`
+    const isPattern = Object.prototype.toString.call(message) === '[object RegExp]'
+    if (message !== undefined && !isPattern && !(typeof message === 'string' && message !== ''))
+      return `${at}.message must be a string that is not empty, or a RegExp`
+  }
+  return undefined
+}

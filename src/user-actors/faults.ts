@@ -1,0 +1,55 @@
+/** The faults that a scenario can inject, and a record of which of them acted. */
+import type { ActorFault, MessageFault } from '../kernel/faults.js'
+import type { FaultHost } from '../kernel/host.js'
+import { checkName } from './behaviour.js'
+import { atLeast, check } from './definition.js'
+import type { Heal, Names, System } from './types.js'
+
+export interface FaultLog {
+  /** The number of faults that acted. */
+  acted: number
+  /** Descriptions of those that have not, by number. */
+  readonly idle: Map<number, string>
+}
+
+type Faults = Pick<System, 'pause' | 'partition' | 'delay' | 'drop' | 'duplicate'>
+type Part = readonly [actors: readonly string[], fault: ActorFault | MessageFault]
+
+export function createFaults(names: readonly string[], faults: FaultHost, log: FaultLog): Faults {
+  let injected = 0
+  faults.onFaultHit(({ id }) => {
+    if (log.idle.delete(Number.parseInt(id.slice(1), 10))) log.acted++
+  })
+  const list = (given: Names): readonly string[] => {
+    const all = [given].flat()
+    for (const name of all) checkName(name, names)
+    return all
+  }
+  const inject = async (description: string, ...parts: readonly Part[]): Promise<Heal> => {
+    const number = ++injected
+    log.idle.set(number, description)
+    const specs = parts.flatMap(([actors, fault]) =>
+      actors.map((name) => ({ name, spec: { ...fault, id: `#${number}${'peers' in fault ? ` to ${fault.peers.join(', ')}` : ''}` } })),
+    )
+    await Promise.all(specs.map(({ name, spec }) => faults.fault(name, spec)))
+    return async () => void (await Promise.all(specs.map(({ name, spec }) => faults.heal(name, spec.id))))
+  }
+  const unreliable =
+    (type: 'drop' | 'duplicate') =>
+    async (from: Names, to: Names, probability = 1) => {
+      check(`${type}(): the probability`, probability, ['from 0 to 1', () => probability >= 0 && probability <= 1])
+      return inject(`${type}() of casts from ${from} to ${to}`, [list(from), { layer: 'message', type, peers: list(to), probability }])
+    }
+  const cut = (from: Names, to: Names): Part => [list(from), { layer: 'message', type: 'cut', peers: list(to) }]
+  return {
+    pause: async (actors) => inject(`pause() of ${actors}`, [list(actors), { layer: 'actor', type: 'pause' }]),
+    drop: unreliable('drop'),
+    duplicate: unreliable('duplicate'),
+    async delay(from, to, delayMs) {
+      check('delay(): ms', delayMs, atLeast(0))
+      const fault = { layer: 'message', type: 'delay', peers: list(to), delayMs, jitterMs: 0, probability: 1 } as const
+      return inject(`delay() from ${from} to ${to}`, [list(from), fault])
+    },
+    partition: async (one, other) => inject(`partition() of ${one} from ${other}`, cut(one, other), cut(other, one)),
+  }
+}

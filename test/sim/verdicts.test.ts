@@ -1,0 +1,134 @@
+/** Ways in which a broken controller could pass under troupe/sim and `troupe sim`, or a healthy one fail. */
+import assert from 'node:assert'
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import t from 'tap'
+import { assert as invariant } from '../../src/base/assert.js'
+import { configMaps, directed, exhaustive, secrets, simulate, sleep, sweep } from '../../src/jobs/simulator.js'
+import { nextTurn } from '../../src/kernel/thread/platform.js'
+import { simulate as simulateWorld } from '../../src/sim/world.js'
+
+const timeout = 600_000
+t.setTimeout(timeout)
+const plan = { name: 'calm', duration: '100ms', steps: [] }
+const shop = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'shop', namespace: 'default' } }
+const play = ({ client }) => client.create(configMaps, shop)
+const scenarioOf = (reconcile, more = {}) => ({
+  replicas: 1,
+  controllers: { mine: { watches: configMaps, reconcile: async (...args) => args[1].name === 'shop' && reconcile(...args) } },
+  play,
+  ...more,
+})
+const run = (reconcile, more) => simulate(scenarioOf(reconcile, more), { plan })
+const nothing = () => {}
+const detached = (error) => () => void Promise.reject(error)
+
+t.test('a bug in a controller or a scenario fails the run', { timeout }, async (t) => {
+  const broken = { name: 'Mine', begin: () => ({ observe: () => undefined.length }) }
+  for (const [message, reconcile, more] of [
+    [/^mine crashed: .*two leaders\n {2}AssertionError/, () => assert.fail('two leaders')],
+    [/reading 'data'.*\n {2}TypeError at .*verdicts/, (_, __, cache) => cache.get(configMaps, 'absent', 'default').data],
+    [/add the resource to `watches`/, (_, __, cache) => cache.list(secrets)],
+    [/^mine crashed: detached\n {2}TypeError/, detached(new TypeError('detached'))],
+    [/^mine crashed: detached\n {2}No entry of expectedCrashes/, detached(new Error('detached')), { expectedCrashes: [] }],
+    [/^Unhandled rejection in play\(\): detached/, nothing, { play: detached(new Error('detached')) }],
+    [/reading 'length'.*\n {2}TypeError/, nothing, { invariants: [broken] }],
+    [/finally\(\) must return a list/, nothing, { finally: nothing }],
+    [/first; second/, nothing, { finally: () => ['first', 'second'] }],
+  ])
+    t.match(await run(reconcile, more), { ok: false, message }, String(message))
+})
+
+t.test('the run ends at the event', { timeout }, async (t) => {
+  const long = { plan: { ...plan, duration: '20s' } }
+  for (const scenario of [scenarioOf(() => assert.fail()), scenarioOf(nothing, { play: async () => assert.fail() })]) {
+    const { ok, virtualMs } = await simulate(scenario, long)
+    t.same([ok, virtualMs < 10_000], [false, true])
+  }
+})
+
+t.test("a broken invariant in one of Troupe's actors fails the run", { timeout }, async (t) => {
+  const recast = ({ name }, casting) => {
+    const init = (context, ...rest) => {
+      if (context.self.incarnation === 1) context.clock.after(100, () => invariant(false, 'the log has no gap'))
+      return casting.behaviour.init(context, ...rest)
+    }
+    return name === 'store-2' ? { ...casting, behaviour: { ...casting.behaviour, init } } : casting
+  }
+  const result = await simulateWorld({ seed: '1', turn: nextTurn, cast: 'store', recast }, ({ context }) => sleep(context.clock, 1_000))
+  t.match(result, { ok: false, message: /^store-2 crashed: Assertion failed: the log has no gap/ })
+})
+
+t.test('a controller that does not work is reported', { timeout }, async (t) => {
+  let calls = 0
+  const once = await run(() => ++calls === 1 && detached(new Error('once'))())
+  t.match(once, { ok: true, crashes: [{ actor: 'mine', message: 'once', count: 1, expected: false }] })
+  t.match(await run(() => Promise.reject(new Error('quota'))), { ok: true, warnings: [/default\/shop keeps failing: quota/] })
+  t.match(await run(() => new Promise(nothing)), { ok: true, warnings: [/default\/shop has not returned/] })
+  const deaf = { controllers: { mine: { watches: secrets, reconcile: nothing } } }
+  t.match(await run(nothing, deaf), { inconclusive: true, unchecked: [/"mine" never reconciled/] })
+  await t.rejects(directed(scenarioOf(nothing, deaf)), { code: 'NoPoints' })
+})
+
+t.test('a healthy controller passes although its backoff is longer than the idle time', { timeout }, async (t) => {
+  let calls = 0
+  const reconcile = (client) =>
+    ++calls <= 11 ? Promise.reject(new Error('busy')) : client.patch(configMaps, 'shop', 'merge', { data: { done: 'yes' } }, shop.metadata)
+  const result = await run(reconcile, { finally: (objects) => (objects.some(({ data }) => data?.done) ? [] : ['not done']) })
+  t.same([result.message, result.crashes, result.warnings, result.unchecked], ['', undefined, undefined, undefined])
+})
+
+t.test('a search that would test nothing, or ignore an option, is refused', async (t) => {
+  const scenario = scenarioOf(nothing)
+  for (const [search, message] of [
+    [() => sweep(scenario, {}), /seeds must be a positive integer/],
+    [() => sweep(scenario, { seeds: 0 }), /seeds must be/],
+    [() => directed(scenario, { points: 0 }), /points must be/],
+    [() => exhaustive(scenario, { ordersMax: 0 }), /ordersMax must be/],
+    [() => simulate(scenario, { mutant: ['votes-twice'] }), /unknown option "mutant"/],
+    [() => simulate({ play, controllers: { a: { watches: secrets, own: [], reconcile: nothing } } }), /unknown field "own"/],
+    [() => simulate({ play, mask: { kind: [] } }), /unknown field "kind" of mask/],
+    [() => sweep(scenario, { seeds: 2, signal: AbortSignal.abort() }), /aborted/],
+    [() => exhaustive(scenario, { signal: AbortSignal.abort() }), /aborted/],
+  ])
+    await t.rejects(search(), { message }, String(message))
+})
+
+t.test('an exhaustive search says whether it was complete', { timeout }, async (t) => {
+  const { orders } = await exhaustive('race', { depth: 1 })
+  t.has(await exhaustive('race', { depth: 1, ordersMax: orders }), { orders, complete: true })
+  t.has(await exhaustive('race', { depth: 1, ordersMax: orders - 1 }), { orders: orders - 1, complete: false })
+})
+
+t.test('troupe sim', { timeout }, async (t) => {
+  const system = (handler, scenario = "system.actor('a').cast('go')") => `
+    import assert from 'node:assert'
+    import { defineSystem, supervisor, worker } from 'troupe/actors'
+    export default defineSystem({ root: supervisor({ a: worker(() => ({ go() { ${handler} } })) }), async scenario(system) { ${scenario} } })`
+  const cwd = t.testdir({
+    'assert.mjs': system("assert(false, 'Agreement broken')"),
+    'throw.mjs': system("throw new Error('disk full')"),
+    'exit.mjs': system('process.exit(0)'),
+    'idle.mjs': system('', "await system.drop('a', 'a')"),
+  })
+  const main = join(import.meta.dirname, '../../src/cli/main.js')
+  const never = JSON.stringify({
+    ...plan,
+    steps: [{ fault: { type: 'api-error', code: 500, requests: { resource: ['secrets'] } }, for: '50ms' }],
+  })
+  for (const [args, code, output] of [
+    [['--scenario-file', 'assert.mjs'], 1, /FAILED .*\na crashed: Agreement broken\n {2}AssertionError at .*assert.mjs:4:\d+\nreplay: /],
+    [['--scenario-file', 'throw.mjs', '--seeds', '2'], 0, /ok, but an actor crashed .*\ncrash: a: disk full\n.*2 with a crashed actor/s],
+    [['--scenario-file', 'throw.mjs', '--strategy', 'exhaustive'], 0, /crash: a: disk full/],
+    [['--scenario-file', 'exit.mjs'], 1, /exited before the simulation had a result/],
+    [['--scenario-file', 'exit.mjs', '--seeds', '2'], 1, /Seed 1 ended without a result.*\nreplay: /],
+    [['--scenario-file', 'idle.mjs', '--seeds', '2'], 7, /INCONCLUSIVE .*\nnot checked: drop\(\) of casts from a to a/],
+    [['--scenario', 'race', '--plan', never], 7, /INCONCLUSIVE .*\nnot checked: /],
+    [['--scenario', 'race', '--strategy', 'exhaustive', '--plan', never], 2, /Cannot use --plan/],
+  ]) {
+    const [exit, text] = await new Promise((resolve) =>
+      execFile(process.execPath, [main, 'sim', ...args], { cwd }, (error, stdout, stderr) => resolve([error?.code ?? 0, stdout + stderr])),
+    )
+    t.match({ exit, text }, { exit: code, text: output }, args.join(' '))
+  }
+})
