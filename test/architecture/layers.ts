@@ -136,14 +136,14 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['join', 'dashboard', 'hunt', 'base', 'api', 'client', 'chaos', 'trace', 'study', 'images'],
     also: [
       '^src/sim/stepper/',
-      '^src/(index|sim/(run|tally|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|process-identity|argument-files))[.]ts$',
+      '^src/(index|sim/(run|tally|replay-line|minimize|world|exhaust|coverage|directed/points|scenarios/scenario)|jobs/scenario-file|cluster/entries|cluster/drivers/(data-dir|directory-lock|kubeconfig-file|process-identity|argument-files))[.]ts$',
       '^src/federation/(protocol|drivers/members)[.]ts$',
       // Upstream's flags are taken apart where they are typed; the tables are the cluster's.
       '^src/cluster/arguments/(catalogue|config-file|parse)[.]ts$',
       '^src/kernel/thread/(platform|pool)[.]ts$',
       // `troupe store` reads and writes the files of a store that does not run.
       '^src/store/(backup/|drivers/disk[.]ts$|(wal|wal-record|snapshot-file|disk)[.]ts$)',
-      '^src/cluster/(store|drivers/backup-files)[.]ts$',
+      '^src/cluster/(store|restored|drivers/backup-files)[.]ts$',
     ],
   },
 }
@@ -165,7 +165,7 @@ export const packages: Readonly<Record<string, string>> = {
   nanoid: '^src/base/ids[.]ts$',
   ws: '^src/http/drivers/[^/]+[.]ts$|^src/dashboard/drivers/',
   re2js: '^src/api/regex[.]ts$',
-  yaml: '^src/api/codec/yaml(-syntax|-values)?[.]ts$',
+  yaml: '^src/api/codec/yaml(-syntax|-values|-edit)?[.]ts$',
   jose: '^src/apiserver/drivers/crypto[.]ts$',
   commander: '^src/cli/(main|program/[^/]+)[.]ts$',
   '@noble/hashes': '^src/api/(discovery/storage-version-hash|volumes/attachment)[.]ts$',
