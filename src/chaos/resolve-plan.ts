@@ -6,6 +6,7 @@ import { actorGlobs, type Fault } from './catalogue.js'
 import { ociFaultTypes } from './faults/pods.js'
 import type { Plan, Step } from './plan.js'
 import { refusePlan, show } from './plan-reader.js'
+import { checkPodFault } from './pods/check.js'
 import { clientOf, nodeNames } from './pods/inject.js'
 import { matchingPods, sample } from './pods/selector.js'
 import type { Stage } from './stage.js'
@@ -14,7 +15,13 @@ import type { StageActor } from './vocabulary.js'
 /** Decided once for the whole run, so that an actor is not hit while the pod of the same name is being replaced. Throws 'InvalidPlan'. */
 export async function resolvePlan(stage: Stage, plan: Plan): Promise<Plan> {
   const steps = (await Promise.all(plan.steps.map((step) => resolveStep(stage, step)))).flat()
-  for (const { name, fault } of steps) if (stage.nodes) await checkNodes(stage, fault, `step "${name}"`)
+  const checked = new Set<string>()
+  for (const { name, fault } of stage.nodes ? steps : []) {
+    if (checked.has(JSON.stringify(fault))) continue
+    checked.add(JSON.stringify(fault))
+    await checkNodes(stage, fault, `step "${name}"`)
+    if ('selector' in fault) await checkPodFault(stage, fault, `step "${name}"`)
+  }
   return { ...plan, steps }
 }
 

@@ -24,6 +24,8 @@ export interface NodeControl {
   readonly runtime: string
   powerOff(node: string): Promise<Undo | false>
   killContainers(node: string, ids: readonly string[]): Promise<boolean>
+  /** What this machine lacks for the effect, if anything. Needs the oci runtime. */
+  whyUnsupported(effect: PodEffect): Promise<string | undefined>
   /** Needs the oci runtime. */
   affectPod(uid: string, effect: PodEffect): Promise<Undo | false>
 }

@@ -51,6 +51,14 @@ export class LiveNodes implements NodeControl {
     return killed > 0
   }
 
+  whyUnsupported(effect: PodEffect): Promise<string | undefined> {
+    return sendFaultRequest(this.#socket, 'check', { effect }).then(
+      () => undefined,
+      // An error with a code is the socket's: the runtime server is restarting, and the injection will show.
+      (error: NodeJS.ErrnoException) => (error.code ? undefined : error.message),
+    )
+  }
+
   async affectPod(uid: string, effect: PodEffect): Promise<Undo | false> {
     const id = ++this.#faults
     const heal = () =>

@@ -69,6 +69,23 @@ function networkCases() {
     t.equal(await get('client'), page)
   })
 
+  test('a plan with a fault that this machine cannot inject is refused before its first step', async (t) => {
+    await cluster.apply(pod('host', { image: 'busybox', command: ['sleep', '999'] }, { hostNetwork: true }))
+    await waitFor('host', 'Ready')
+    const bandwidth = { rate: '1mbps', limit: 3000, buffer: 2000, peakrate: 1_000_000, minburst: 2000 }
+    for (const [fault, message] of [
+      ...(hasNetem ? [] : [[{ type: 'pod-traffic', delay: { latency: 100 } }, /the kernel lacks sch_netem/]]),
+      [{ type: 'pod-traffic', bandwidth }, /peakrate .* must be above rate/],
+      [{ type: 'pod-stress', stressors: { cpu: { workers: 1 } } }, /cannot create cgroups/],
+      [{ type: 'pod-partition', externalTargets: 'nowhere.invalid' }, /nowhere.invalid/],
+      [{ type: 'pod-dns', action: 'error', ...app('host') }, /default\/host: the pod uses hostNetwork/],
+    ]) {
+      const steps = [{ fault: { type: 'kill', actors: 'scheduler' } }, { at: '1m', fault: { ...app('web'), ...fault } }]
+      const { result } = cluster.chaos.run({ name: 'p', duration: '2m', steps }, { onEvent: () => t.fail('the plan started') })
+      await t.rejects(result, { code: 'InvalidPlan', message })
+    }
+  })
+
   test("HTTPChaos acts on the pod's port", async (t) => {
     const http = (spec, action = () => get('client')) => under('HTTPChaos', { target: 'Request', port: 80, ...spec }, action)
     t.match(await http({ abort: true, path: '/t*' }, () => Promise.all([get('client', 'two'), get('client')])), [/failed/, page])

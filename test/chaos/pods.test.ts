@@ -77,6 +77,12 @@ test('container-kill restarts a container', async (t) => {
   await waitFor('pod/victim', 'Ready')
   const kill = (name) => chaos.inject({ type: 'container-kill', ...named('victim'), containerNames: name })
   await t.rejects(kill('typo'), { code: 'InjectionFailed', message: /no container "typo"/ })
+  const plan = (more) => ({ name: 'p', duration: 1, steps: [{ fault: { type: 'container-kill', containerNames: 'typo', ...more } }] })
+  await t.rejects(run(plan(named('victim'))), {
+    code: 'InvalidPlan',
+    message: /default\/victim: .*no container "typo"; its containers: app/,
+  })
+  await t.rejects(run(plan({ selector: { fieldSelectors: { 'spec.typo': 'x' } } })), { code: 'InvalidPlan', message: /spec.typo/ })
   await kill('app')
   const { status } = await waitFor('pod/victim', ({ status }) => status.containerStatuses[0].restartCount === 1)
   t.ok(status.containerStatuses[0].lastState.terminated)

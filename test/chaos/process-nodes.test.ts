@@ -66,7 +66,7 @@ test('a fault that needs the kubelet refuses a pod on a joined node, whatever th
   for (const fault of [{ type: 'pod-failure' }, { type: 'container-kill', containerNames: ['app'] }])
     for (const mode of ['all', 'one'])
       await t.rejects(chaos.inject({ ...fault, ...named('local', 'remote'), mode }), { code: 'InjectionFailed', message })
-  t.match((await run({ action: 'pod-failure', ...named('remote') })).verdict, { outcome: 'failed', reasons: [message] })
+  await t.rejects(run({ action: 'pod-failure', ...named('remote') }), { code: 'InvalidPlan', message })
   t.ok(isAlive(local) && isAlive(remote), 'no pod was affected')
 })
 

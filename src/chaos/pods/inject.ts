@@ -69,11 +69,10 @@ function nodeActions(stage: Stage, fault: NodeFault, id: string, random: Random)
 
 async function podActions(stage: Stage, fault: PodFault, id: string, random: Random): Promise<Action[]> {
   const client = clientOf(stage)
-  const isEligible = (pod: Pod): boolean =>
-    fault.type === 'pod-kill' || (fault.type === 'pod-failure' ? Boolean(pod.spec?.nodeName) : hasRunningContainer(pod))
   const select = async (target: PodTarget) => {
-    const candidates = (await matchingPods(client, target.selector)).filter(isEligible)
-    if (fault.type !== 'pod-kill') requireLocalPods(stage, fault, candidates)
+    const candidates = await candidatesOf(client, fault, target)
+    const refusal = remotePodRefusal(stage, fault, candidates)
+    if (refusal) throw new CodedError('InjectionFailed', `Cannot inject ${fault.type} into ${refusal}`)
     return sample(candidates, target, random)
   }
   const selected = await select(fault)
@@ -98,7 +97,8 @@ async function podActions(stage: Stage, fault: PodFault, id: string, random: Ran
       return affect(() => ({ ...fault, type: 'http' }))
     case 'pod-partition': {
       const peers = peersOf(fault, fault.target && (await select(fault.target)))
-      return peers?.length === 0 ? [] : affect(() => ({ type: 'partition', direction: fault.direction, peers }))
+      const ends = withOthers(selected.map((pod) => ({ pod, peers })))
+      return ends.flatMap(({ pod, peers }) => affect(() => ({ type: 'partition', direction: fault.direction, peers }), [pod]))
     }
     case 'pod-traffic': {
       const senders = sendersOf(fault, selected, fault.target && (await select(fault.target)))
@@ -107,15 +107,21 @@ async function podActions(stage: Stage, fault: PodFault, id: string, random: Ran
   }
 }
 
+/** The pods that a fault's mode chooses from. */
+export async function candidatesOf(client: Client, { type }: PodFault, { selector }: PodTarget): Promise<Pod[]> {
+  const isEligible = (pod: Pod): boolean =>
+    type === 'pod-kill' || (type === 'pod-failure' ? Boolean(pod.spec?.nodeName) : hasRunningContainer(pod))
+  return (await matchingPods(client, selector)).filter(isEligible)
+}
+
 /** Checked before sampling, so that the result does not depend on which pod the mode picks. */
-function requireLocalPods(stage: Stage, { type }: PodFault, candidates: readonly Pod[]): void {
+export function remotePodRefusal(stage: Stage, { type }: PodFault, candidates: readonly Pod[]): string | undefined {
   const local = new Set(nodeNames(stage.actors()))
-  const remote = candidates.find(({ spec }) => !local.has(spec?.nodeName ?? ''))
-  if (remote)
-    throw new CodedError(
-      'InjectionFailed',
-      `Cannot inject ${type} into ${keyOf(remote)}: node "${remote.spec?.nodeName}" has no kubelet in this cluster's process. Use pod-kill, or narrow the selector`,
-    )
+  const remote = type === 'pod-kill' ? undefined : candidates.find(({ spec }) => !local.has(spec?.nodeName ?? ''))
+  return (
+    remote &&
+    `${keyOf(remote)}: node "${remote.spec?.nodeName}" has no kubelet in this cluster's process. Use pod-kill, or narrow the selector`
+  )
 }
 
 async function deletePod(
@@ -153,5 +159,17 @@ function sendersOf(fault: Peers, selected: readonly Pod[], targets: readonly Pod
   const senders = new Map(fault.direction === 'from' ? [] : selected.map((pod) => [keyOf(pod), { pod, peers: peersOf(fault, targets) }]))
   for (const pod of fault.direction === 'to' ? [] : (targets ?? []))
     senders.set(keyOf(pod), { pod, peers: [...(senders.get(keyOf(pod))?.peers ?? []), ...addressesOf(selected)] })
-  return [...senders.values()].filter(({ peers }) => peers?.length !== 0)
+  return withOthers([...senders.values()])
+}
+
+interface End {
+  readonly pod: Pod
+  readonly peers: readonly string[] | undefined
+}
+
+/** A pod is not its own peer, and one without peers is not affected. */
+function withOthers(ends: readonly End[]): End[] {
+  return ends
+    .map(({ pod, peers }) => ({ pod, peers: peers?.filter((peer) => pod.spec?.hostNetwork || peer !== pod.status?.podIP) }))
+    .filter(({ peers }) => peers?.length !== 0)
 }

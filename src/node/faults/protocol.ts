@@ -4,6 +4,8 @@ import type { PodEffect } from '../../base/pod-effects.js'
 export interface FaultRequests {
   /** Responds with false if the pod is not running. The fault ends with the pod's sandbox at the latest. */
   readonly fault: { readonly id: number; readonly uid: string; readonly effect: PodEffect }
+  /** Fails with the cause if this machine cannot apply the effect to any pod. Changes nothing. */
+  readonly check: { readonly effect: PodEffect }
   /** Responds with false for an unknown id. */
   readonly heal: { readonly id: number }
 }

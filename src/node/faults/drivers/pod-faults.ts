@@ -5,27 +5,34 @@ import type { PodEffect } from '../../../base/pod-effects.js'
 import type { PodNetwork } from '../../network/drivers/pod-network.js'
 import type { PodNetworkConfig } from '../../network/protocol.js'
 import type { FaultRequests } from '../protocol.js'
+import { NodeClasses } from './qdisc.js'
 import { FaultScope } from './scope.js'
 import { type StressedContainer, stress } from './stress.js'
+import { checkSupport, noDns } from './support.js'
 import { dropRandomly, isPlainLoss, partition, shape } from './traffic.js'
 
 /** The previous step of a Workflow may still be healing. */
 const handOverMs = 5_000
 
-export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, containerOf: (id: string) => StressedContainer): void {
+export function servePodFaults(
+  network: PodNetwork,
+  config: PodNetworkConfig,
+  containerOf: (id: string) => StressedContainer,
+  hasCgroups: boolean,
+): void {
   const active = new Map<number, { readonly scope: FaultScope; readonly applied: Promise<void> }>()
   const claims = new Map<string, FaultScope>()
+  const classes = new NodeClasses()
 
   async function apply(scope: FaultScope, effect: PodEffect): Promise<void> {
     if (effect.type === 'stress') return stress(scope, effect.containerIds.map(containerOf), effect.stressors)
     if (scope.pod.config.hostNetwork) throw new Error('the pod uses hostNetwork, so the fault would affect its whole node')
-    if (effect.type === 'partition') return partition(scope, effect)
-    if (effect.type === 'traffic' && isPlainLoss(effect))
-      return dropRandomly(scope, effect, await network.nodeNamespace(scope.pod.config.node))
+    if (effect.type === 'partition') return partition(scope, effect, network)
+    if (effect.type === 'traffic' && isPlainLoss(effect)) return dropRandomly(scope, effect, network)
     await claim(claims, scope, effect.type === 'http' ? `HTTP fault on port ${effect.port}` : `${effect.type} fault`)
-    if (effect.type === 'traffic') return shape(scope, effect)
+    if (effect.type === 'traffic') return shape(scope, effect, network, classes)
     if (effect.type === 'http') return (await import('./http.js')).interceptHttp(scope, effect)
-    if (!config.dns) throw new Error('the cluster has no DNS server')
+    if (!config.dns) throw new Error(noDns)
     return (await import('./dns.js')).interceptDns(scope, effect, config.dns.server)
   }
 
@@ -58,7 +65,9 @@ export function servePodFaults(network: PodNetwork, config: PodNetworkConfig, co
     return !signal.aborted
   }
 
-  network.handle({ fault, heal })
+  const check = ({ effect }: FaultRequests['check']) => checkSupport(effect, { hasCgroups, hasDns: Boolean(config.dns) }).then(() => true)
+
+  network.handle({ fault, heal, check })
 }
 
 /** A pod has one queueing discipline, and one proxy for each port. */

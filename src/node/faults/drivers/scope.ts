@@ -1,21 +1,26 @@
 /** What one fault has set up, so that it can be undone after a success or a partial failure. */
 import type { Server, Socket } from 'node:net'
 import { nft } from '../../network/drivers/commands.js'
-import type { AttachedPod } from '../../network/drivers/pod-network.js'
+import type { NodeNetwork } from '../../network/drivers/node-network.js'
+import type { AttachedPod, PodNetwork } from '../../network/drivers/pod-network.js'
 import { type NftChain, tableUpdate } from '../../network/nftables.js'
 
 export class FaultScope {
   readonly pod: AttachedPod
-  readonly #table: string
+  readonly #id: number
   readonly #undo: (() => unknown)[] = []
+  #tables = 0
+  #isClosed = false
 
   constructor(id: number, pod: AttachedPod) {
     this.pod = pod
-    this.#table = `fault${Number(id)}`
+    this.#id = Number(id)
   }
 
   defer(undo: () => unknown): void {
     this.#undo.push(undo)
+    // A node that was just added can finish its part after the fault has ended.
+    if (this.#isClosed) this.close().catch(() => {})
   }
 
   /** For changes in the pod's namespace. Its path names a pid, which can be reused once the pod is gone. */
@@ -24,10 +29,18 @@ export class FaultScope {
   }
 
   async addTable(chains: Record<string, NftChain>, namespace = this.pod.namespace): Promise<void> {
-    await nft(namespace, tableUpdate(this.#table, undefined, { chains, sets: {} }))
-    const remove = () => nft(namespace, [`delete table ip ${this.#table}`])
+    const table = `fault${this.#id}-${++this.#tables}`
+    await nft(namespace, tableUpdate(table, undefined, { chains, sets: {} }))
+    const remove = () => nft(namespace, [`delete table ip ${table}`])
     if (namespace === this.pod.namespace) this.deferInPod(remove)
     else this.defer(remove)
+  }
+
+  /** Also applies to the nodes that are added while the fault is active. */
+  async onEveryNode(network: PodNetwork, apply: (node: NodeNetwork) => Promise<void>): Promise<void> {
+    this.defer(network.onNewNode(apply))
+    const results = await Promise.allSettled(network.nodes().map(apply))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 
   /** Listens on a free port in the pod, and resolves with the port. */
@@ -47,6 +60,7 @@ export class FaultScope {
 
   /** Runs every step even if one fails. Connections are closed first, while the redirect can still deliver their last packets. */
   async close(): Promise<void> {
+    this.#isClosed = true
     const results = await Promise.allSettled(this.#undo.splice(0).map(async (undo) => undo()))
     for (const result of results) if (result.status === 'rejected' && !this.pod.detached.signal.aborted) throw result.reason
   }

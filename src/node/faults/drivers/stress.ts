@@ -6,6 +6,7 @@ import { totalmem } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { Stressors } from '../../../base/pod-effects.js'
 import type { FaultScope } from './scope.js'
+import { noCgroups } from './support.js'
 
 export interface StressedContainer {
   readonly config: { readonly memoryLimitBytes?: number }
@@ -29,7 +30,7 @@ async function startWorker(
   task: [string, number],
   oomScoreAdj?: number,
 ): Promise<void> {
-  if (!group) throw new Error('the container has no cgroup, because this user cannot create cgroups on this machine')
+  if (!group) throw new Error(noCgroups)
   const program = fileURLToPath(new URL('./stress-worker.js', import.meta.url))
   const child = spawn(process.execPath, ['--v8-pool-size=1', program, ...task.map(String)], { stdio: ['pipe', 'pipe', 'ignore'], env: {} })
   const exited = once(child, 'exit').catch(() => {})

@@ -1,33 +1,35 @@
-/** Packet faults. As in Chaos Mesh, they match addresses as the pod sees them, before a Service address is translated. */
-import { lookup } from 'node:dns/promises'
-import { messageOf } from '../../../base/errors.js'
+/**
+ * Packet faults. Rules at the pod match addresses as the pod sees them. Rules on every node match the packets whose real ends only
+ * show after NAT, because any node can translate a NodePort.
+ */
 import type { PodEffect, TrafficEffects } from '../../../base/pod-effects.js'
-import { runIn } from '../../network/drivers/commands.js'
-import { canonicalCidr, canonicalIPv4 } from '../../network/ipam.js'
+import type { PodNetwork } from '../../network/drivers/pod-network.js'
+import type { NftChain } from '../../network/nftables.js'
 import { podInterface } from '../../network/node-tables.js'
+import { isPeer, matchesOf, resolvePeers, translatedRules } from './peers.js'
+import { addClass, addRoot, type NodeClasses, tc } from './qdisc.js'
 import type { FaultScope } from './scope.js'
 
 type Traffic = Extract<PodEffect, { type: 'traffic' }>
+type Partition = Extract<PodEffect, { type: 'partition' }>
 
-/** One nftables match for each peer. Only parsed addresses and numbers get into it. */
-async function matchesOf(peers: readonly string[] | undefined, end: 's' | 'd'): Promise<string[]> {
-  if (!peers) return ['']
-  const matches = [...new Set(peers)].map(async (peer) => {
-    const [host = '', port] = peer.split(':')
-    const literal = canonicalIPv4(host) ?? canonicalCidr(host)
-    const addresses = literal ?? `{ ${(await lookup(host, { family: 4, all: true })).map(({ address }) => address).join(', ')} }`
-    return `ip ${end}addr ${addresses}${port ? ` meta l4proto { 6, 17 } th ${end}port ${Number(port)}` : ''}`
-  })
-  return Promise.all(matches)
+/** These hooks come after destination NAT and before source NAT, so both addresses are the real ones. Input leads to hostNetwork pods. */
+function afterNat(rules: readonly string[]): Record<string, NftChain> {
+  return { forwarded: { hook: 'filter hook forward priority -20', rules }, local: { hook: 'filter hook input priority -20', rules } }
 }
 
-export async function partition(scope: FaultScope, { direction, peers }: Extract<PodEffect, { type: 'partition' }>): Promise<void> {
-  const sent = direction === 'from' ? [] : await matchesOf(peers, 'd')
-  const received = direction === 'to' ? [] : await matchesOf(peers, 's')
+export async function partition(scope: FaultScope, effect: Partition, network: PodNetwork): Promise<void> {
+  const peers = await resolvePeers(effect.peers)
+  const sent = effect.direction === 'from' ? [] : matchesOf(peers, 'd')
+  const received = effect.direction === 'to' ? [] : matchesOf(peers, 's')
   await scope.addTable({
     sent: { hook: 'filter hook output priority -300', rules: sent.map((match) => `oifname "eth0" ${match} drop`) },
     received: { hook: 'filter hook input priority 0', rules: received.map((match) => `iifname "eth0" ${match} drop`) },
   })
+  if (!peers) return
+  const { ip } = scope.pod.config
+  const rules = [...sent.map((match) => `ip saddr ${ip} ${match} drop`), ...received.map((match) => `ip daddr ${ip} ${match} drop`)]
+  await scope.onEveryNode(network, ({ namespace }) => scope.addTable(afterNat(rules), namespace))
 }
 
 export function isPlainLoss({ loss, delay, duplicate, corrupt, rate }: TrafficEffects): boolean {
@@ -35,32 +37,40 @@ export function isPlainLoss({ loss, delay, duplicate, corrupt, rate }: TrafficEf
 }
 
 /** On the node's end of the link, because a drop inside the pod would be reported to the sender. */
-export async function dropRandomly(scope: FaultScope, { loss, peers }: Traffic, nodeNamespace: string): Promise<void> {
-  const perMillion = Math.round((loss?.loss ?? 0) * 10_000)
-  const link = podInterface(scope.pod.config.uid)
-  const rules = (await matchesOf(peers, 'd')).map((match) => `iifname "${link}" ${match} goto lossy`)
+export async function dropRandomly(scope: FaultScope, effect: Traffic, network: PodNetwork): Promise<void> {
+  const { uid, ip, node } = scope.pod.config
+  const peers = await resolvePeers(effect.peers)
+  const perMillion = Math.round((effect.loss?.loss ?? 0) * 10_000)
   const lossy = { rules: [perMillion < 1e6 ? `numgen random mod 1000000 < ${perMillion} drop` : 'drop'] }
-  await scope.addTable({ lossy, sent: { hook: 'filter hook prerouting priority -300', rules } }, nodeNamespace)
+  const rules = matchesOf(peers, 'd').map((match) => `iifname "${podInterface(uid)}" ${match} goto lossy`)
+  await scope.addTable({ lossy, sent: { hook: 'filter hook prerouting priority -300', rules } }, await network.nodeNamespace(node))
+  if (!peers) return
+  const translated = { lossy, ...afterNat(translatedRules(ip, peers, 'goto lossy')) }
+  await scope.onEveryNode(network, ({ namespace }) => scope.addTable(translated, namespace))
 }
 
-/** nftables puts the affected packets into the one class of an HTB root, which passes all others straight through. */
-export async function shape(scope: FaultScope, effect: Traffic): Promise<void> {
-  const tc = (...words: string[]) => runIn(scope.pod.namespace, ['tc', ...words])
-  const addQdisc = (place: string[], qdisc: string[]) =>
-    tc('qdisc', 'add', 'dev', 'eth0', ...place, ...qdisc).catch((error) => {
-      if (qdisc.includes('peakrate') && messageOf(error).includes('Invalid argument'))
-        throw new Error(`the kernel refused "${qdisc.join(' ')}": peakrate is in bits per second, and must be above rate`)
-      if (!/qdisc (kind is unknown|not found)/i.test(messageOf(error))) throw error
-      throw new Error(
-        `the kernel lacks sch_${qdisc[0]} (try "sudo modprobe sch_${qdisc[0]}"). Partition, and loss without correlation, work without it`,
-      )
-    })
-  await addQdisc(['root', 'handle', '1:'], ['htb'])
-  scope.deferInPod(() => tc('qdisc', 'del', 'dev', 'eth0', 'root'))
-  await tc(...'class add dev eth0 parent 1: classid 1:1 htb rate 30gbit quantum 65536'.split(' '))
-  await addQdisc(['parent', '1:1'], qdiscArguments(effect))
-  const rules = (await matchesOf(effect.peers, 'd')).map((match) => `oifname "eth0" ${match} meta priority set 1:1`)
+export async function shape(scope: FaultScope, effect: Traffic, network: PodNetwork, classes: NodeClasses): Promise<void> {
+  const { namespace, config } = scope.pod
+  const peers = await resolvePeers(effect.peers)
+  const qdisc = qdiscArguments(effect)
+  await tc(namespace, [addRoot('eth0')])
+  scope.deferInPod(() => tc(namespace, ['qdisc del dev eth0 root']))
+  await tc(namespace, addClass('eth0', '1:1', qdisc))
+  const rules = matchesOf(peers, 'd').map((match) => `oifname "eth0" ${match} meta priority set 1:1`)
   await scope.addTable({ sent: { hook: 'filter hook postrouting priority 0', rules } })
+  if (!peers) return
+  // A rate is each pod's own. Other effects are shared, because some kernels allow only one duplicating netem on a link.
+  const id = classes.idOf(qdisc, effect.bandwidth || effect.rate ? config.ip : undefined)
+  await scope.onEveryNode(network, async (node) => {
+    // A translated packet leaves its node towards another node, or towards a peer on this one.
+    const here = network.podsOn(node.addresses.name).filter(({ ip }) => isPeer(peers, ip))
+    for (const link of ['eth0', ...here.map(({ uid }) => podInterface(uid))]) {
+      const { added, release } = classes.use(node.namespace, link, id, qdisc)
+      scope.defer(release)
+      await added
+    }
+    await scope.addTable(afterNat(translatedRules(config.ip, peers, `meta priority set ${id}`)), node.namespace)
+  })
 }
 
 /** See tc-tbf(8) and tc-netem(8). */

@@ -59,6 +59,7 @@ export class PodNetwork {
   readonly #router: Router
   readonly #opening = new Map<string, Promise<NodeNetwork>>()
   readonly #nodes = new Map<string, NodeNetwork>()
+  readonly #nodeListeners = new Set<(node: NodeNetwork) => Promise<void>>()
   readonly #policies = new Map<string, PolicyRules>()
   readonly #down = new Set<string>()
   readonly #pods = new Map<string, AttachedPod>()
@@ -90,6 +91,21 @@ export class PodNetwork {
 
   findPod(uid: string): AttachedPod | undefined {
     return [...this.#pods.values()].findLast(({ config }) => config.uid === uid)
+  }
+
+  /** The pods that have a link to the node. */
+  podsOn(node: string): SandboxConfig[] {
+    return [...this.#pods.values()].map(({ config }) => config).filter((config) => config.node === node && !config.hostNetwork)
+  }
+
+  nodes(): NodeNetwork[] {
+    return [...this.#nodes.values()]
+  }
+
+  /** The listener runs before the node gets its Service rules. Returns the function that removes it. */
+  onNewNode(listener: (node: NodeNetwork) => Promise<void>): () => void {
+    this.#nodeListeners.add(listener)
+    return () => void this.#nodeListeners.delete(listener)
   }
 
   /** Path of the node's network namespace, which hostNetwork pods join. */
@@ -172,7 +188,9 @@ export class PodNetwork {
       this.#opening.delete(key)
       throw error
     })
+    if (this.#nodes.get(name) === node) return node
     this.#nodes.set(name, node)
+    await Promise.all([...this.#nodeListeners].map((listener) => listener(node)))
     return node
   }
 

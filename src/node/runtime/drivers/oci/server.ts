@@ -38,7 +38,7 @@ async function main(options: OciServerOptions): Promise<void> {
   const images = openImageStore()
   const network = await openPodNetwork({ runDirectory: host.runDirectory, config: options.network })
   const containers = new OciContainers(host, images, network)
-  servePodFaults(network, options.network, (id) => containers.running(id))
+  servePodFaults(network, options.network, (id) => containers.running(id), host.groups !== undefined)
   await serveRuntime(options.socket, containers, {
     info: () => describeRuntime(host),
     pullImage: (params) => pullImage(images, params['image'] as string, params['options'] as PullOptions | undefined),

@@ -1,0 +1,65 @@
+/** Refuses, before a plan starts, a pod fault that this machine or the matching pods cannot take. */
+import type { Pod } from '../../api/types/core-v1.js'
+import { messageOf } from '../../base/errors.js'
+import type { PodEffect } from '../../base/pod-effects.js'
+import { keyOf } from '../../client/resources.js'
+import { reasonOf } from '../../client/status-error.js'
+import { ociFaultTypes, type PodFault } from '../faults/pods.js'
+import { refusePlan } from '../plan-reader.js'
+import type { Stage } from '../stage.js'
+import { candidatesOf, clientOf, remotePodRefusal } from './inject.js'
+import type { PodTarget } from './selector.js'
+
+/** Throws code 'InvalidPlan'. A selector that matches nothing yet is accepted: its pods may come later. */
+export async function checkPodFault(stage: Stage, fault: PodFault, path: string): Promise<void> {
+  const refuse = (cause: string): never => refusePlan(path, `cannot inject ${fault.type}${cause}`)
+  const effect = effectOf(fault)
+  const lack = effect && (await stage.nodes?.whyUnsupported(effect))
+  if (lack) refuse(`: ${lack}`)
+  for (const { target, isAffected } of sidesOf(fault)) {
+    const candidates = await candidatesOf(clientOf(stage), fault, target).catch((error: unknown) =>
+      // The API server may be down on purpose. The injection then reports what it finds.
+      reasonOf(error) === 'BadRequest' ? refuse(`: ${messageOf(error)}`) : [],
+    )
+    const remote = remotePodRefusal(stage, fault, candidates)
+    if (remote) refuse(` into ${remote}`)
+    const unfit = isAffected ? candidates.flatMap((pod) => whyUnfit(fault, pod) ?? []) : []
+    if (unfit[0] && (target.mode === 'all' || unfit.length === candidates.length)) refuse(` into ${unfit[0]}`)
+  }
+}
+
+/** Traffic is shaped where it leaves a pod. The other side of a network fault only lends its addresses. */
+function sidesOf(fault: PodFault): { target: PodTarget; isAffected: boolean }[] {
+  if ((fault.type !== 'pod-partition' && fault.type !== 'pod-traffic') || !fault.target) return [{ target: fault, isAffected: true }]
+  return [
+    { target: fault, isAffected: fault.type === 'pod-partition' || fault.direction !== 'from' },
+    { target: fault.target, isAffected: fault.type === 'pod-traffic' && fault.direction !== 'to' },
+  ]
+}
+
+function whyUnfit(fault: PodFault, pod: Pod): string | undefined {
+  const { hostNetwork, containers = [], initContainers = [] } = pod.spec ?? {}
+  if (hostNetwork && fault.type !== 'pod-stress' && ociFaultTypes.includes(fault.type))
+    return `${keyOf(pod)}: the pod uses hostNetwork, so the fault would affect its whole node`
+  const names = [...containers, ...initContainers].map(({ name }) => name)
+  const missing = 'containerNames' in fault ? fault.containerNames?.find((name) => !names.includes(name)) : undefined
+  return missing && `${keyOf(pod)}: the pod has no container "${missing}"; its containers: ${names.join(', ')}`
+}
+
+/** The part of a fault that does not depend on the pod. */
+function effectOf(fault: PodFault): PodEffect | undefined {
+  switch (fault.type) {
+    case 'pod-partition':
+      return { type: 'partition', direction: fault.direction, peers: fault.externalTargets }
+    case 'pod-traffic':
+      return { ...fault, type: 'traffic', peers: fault.externalTargets }
+    case 'pod-stress':
+      return { type: 'stress', stressors: fault.stressors, containerIds: [] }
+    case 'pod-dns':
+      return { ...fault, type: 'dns' }
+    case 'pod-http':
+      return { ...fault, type: 'http' }
+    default:
+      return undefined
+  }
+}

@@ -1,0 +1,32 @@
+/** Finds out whether this machine can apply a fault, without touching a pod. */
+import { messageOf } from '../../../base/errors.js'
+import type { PodEffect } from '../../../base/pod-effects.js'
+import { runIn } from '../../network/drivers/commands.js'
+import { resolvePeers } from './peers.js'
+import { addClass, addRoot, tc } from './qdisc.js'
+import { isPlainLoss, qdiscArguments } from './traffic.js'
+
+export interface Machine {
+  readonly hasCgroups: boolean
+  readonly hasDns: boolean
+}
+
+export const noCgroups = 'containers have no cgroups, because this user cannot create cgroups on this machine'
+export const noDns = 'the cluster has no DNS server'
+
+/** The trials run in an empty network namespace, which ends with the command. */
+const [ownNamespace, inScratch] = ['/proc/self/ns/net', ['unshare', '--net']] as const
+
+/** Rejects with the cause. */
+export async function checkSupport(effect: PodEffect, { hasCgroups, hasDns }: Machine): Promise<void> {
+  if (effect.type === 'stress' && !hasCgroups) throw new Error(noCgroups)
+  if (effect.type === 'dns' && !hasDns) throw new Error(noDns)
+  if (effect.type === 'partition' || effect.type === 'traffic') await resolvePeers(effect.peers)
+  if (effect.type === 'traffic' && !isPlainLoss(effect))
+    await tc(ownNamespace, [addRoot('lo'), ...addClass('lo', '1:1', qdiscArguments(effect))], inScratch)
+  if (effect.type !== 'dns' && effect.type !== 'http') return
+  const redirect = 'add table t; add chain t c { type nat hook output priority 0; }; add rule t c tcp dport 1 redirect to :2'
+  await runIn(ownNamespace, [...inScratch, 'nft', redirect]).catch((error: unknown) => {
+    throw new Error(`nftables cannot redirect connections (try "sudo modprobe nft_redir"): ${messageOf(error)}`)
+  })
+}
