@@ -65,7 +65,6 @@ async function injectIntoActors(stage: Stage, fault: Fault, { id, random, signal
   const hits = stage.faults.onFaultHit((hit) => {
     if (hit.id === id) acted(hit.actor, hit.count)
   })
-  await Promise.all(orders.map(({ actor, spec }) => stage.faults.fault(actor, spec)))
   let healed: Promise<number> | undefined
   const heal = async (): Promise<number> => {
     const last = await Promise.all(orders.map(async ({ actor }) => ({ actor, count: await stage.faults.heal(actor, id) })))
@@ -73,6 +72,11 @@ async function injectIntoActors(stage: Stage, fault: Fault, { id, random, signal
     for (const { actor, count } of last) counts.set(actor, Math.max(count, counts.get(actor) ?? 0))
     return total()
   }
+  await Promise.all(orders.map(({ actor, spec }) => stage.faults.fault(actor, spec))).catch(async (error: unknown) => {
+    // The other actors may have taken it.
+    await heal().catch(() => {})
+    throw error
+  })
   return {
     id,
     fault,

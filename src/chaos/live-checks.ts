@@ -4,21 +4,44 @@ import { type Clock, sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { StoreClient } from '../store/client.js'
 import type { WatchItem } from '../store/protocol.js'
-import { convergenceProblems, readyPodCounts } from './invariants/converged.js'
-import { createMonitor } from './invariants/monitor.js'
+import { convergenceProblems } from './invariants/converged.js'
+import { defaultBounds } from './invariants/invariant.js'
+import { createMonitor, type Monitor } from './invariants/monitor.js'
 import { registryEvents, registryWatch } from './invariants/registry-events.js'
 import type { Violation } from './invariants/violation.js'
+import { type RecoveryLimits, WorkloadHealth } from './invariants/workload-health.js'
+import { groupKindOf } from './invariants/world.js'
+import { LoadMeter, type Slowdown } from './load.js'
 import { workloadLabel } from './vocabulary.js'
 
 export type StoreReader = Pick<StoreClient, 'range' | 'watch'>
+
+export interface MonitorSummary {
+  readonly nodes: number
+  readonly workloads: number
+  /** One line for each workload that is worse off than at the start. */
+  readonly worse: readonly string[]
+  /** The workloads that a fault acted on, but that were down before it and still are. */
+  readonly targetedWhileBroken: readonly string[]
+  /** The pods of Jobs and operators, and the bare pods, that were never ready. */
+  readonly neverUp: readonly string[]
+}
 
 export interface ClusterMonitor {
   /** What was wrong at the start. The other results leave it out, unless it has recovered or worsened since. */
   readonly preexisting: readonly Violation[]
   /** Resources that cannot be checked because they are encrypted at rest. */
   readonly unchecked: ReadonlySet<string>
-  /** Catches up with the store, and returns what has not converged yet. Rejects if the store cannot be read. */
+  /**
+   * Catches up with the store, and returns what has not converged yet. Pods on probation, which are ready but have not been for long
+   * enough, are listed as `StaysReady`. Rejects if the store cannot be read.
+   */
   unconverged(): Promise<Violation[]>
+  /** Waits for the pods that are on probation now. Resolves with the first that do not stay ready, or else with none. */
+  awaitProbation(signal?: AbortSignal): Promise<Violation[]>
+  /** Puts `Pod default/web-0`, or the pods of `Node node-1`, on probation after a fault whose effect their status may not show yet. */
+  disturb(object: string, killsContainers: boolean): void
+  summary(): MonitorSummary
   /** The invariants that have been violated so far. */
   violations(): Violation[]
   objects(): KubeObject[]
@@ -34,18 +57,26 @@ export interface ClusterMonitor {
 const registry = { key: registryWatch.key, end: registryWatch.end }
 const tickMs = 500
 const catchUpMs = 10_000
-/** A crash-looping pod is ready for a moment now and then, which is not a recovery. */
+const overloadMs = 10_000
+/** A problem from before the run counts as repaired after this long. */
 const recoveredAfterMs = 3_000
+/** How long a kubelet may take to report a crash, on an idle machine and at most. */
+const reportDelayMs = { idle: 2_000, max: 6_000 }
 
 const keyOf = ({ invariant, objects }: Pick<Violation, 'invariant' | 'objects'>): string => `${invariant} ${objects.join(', ')}`
 
-export async function monitorCluster(store: StoreReader, clock: Clock, signal: AbortSignal): Promise<ClusterMonitor> {
-  const { revision, items } = await store.range(registry)
+export interface MonitorSource {
+  readonly store: StoreReader
+  readonly clock: Clock
+  readonly slowdown: Slowdown
+  /** Aborted when the cluster stops. */
+  readonly signal: AbortSignal
+}
+
+export async function monitorCluster(source: MonitorSource, limits: RecoveryLimits = {}): Promise<ClusterMonitor> {
+  const { revision, items } = await source.store.range(registry)
   const created = [...items].sort((a, b) => a.createRevision - b.createRevision)
-  return new LiveMonitor(store, clock, signal, {
-    revision,
-    events: created.map((item) => ({ type: 'put', item: { ...item, version: 1 } })),
-  })
+  return new LiveMonitor(source, limits, { revision, events: created.map((item) => ({ type: 'put', item: { ...item, version: 1 } })) })
 }
 
 class LiveMonitor implements ClusterMonitor {
@@ -54,29 +85,43 @@ class LiveMonitor implements ClusterMonitor {
   readonly #store: StoreReader
   readonly #clock: Clock
   readonly #began: number
-  readonly #monitor = createMonitor()
+  readonly #meter: LoadMeter
+  readonly #monitor: Monitor
+  readonly #health: WorkloadHealth
   readonly #stopped = new AbortController()
   readonly #keys = new Set<string>()
   readonly #expected: Set<string>
   /** When each preexisting problem was last seen. */
   readonly #excused: Map<string, number>
-  readonly #readyAtStart: ReadonlyMap<string, number>
+  /** How much time load had cost when it last restarted the time limits. */
+  #lostMs = 0
   #revision = 0
   #failure: unknown
 
-  constructor(store: StoreReader, clock: Clock, clusterStopped: AbortSignal, snapshot: WatchItem) {
+  constructor({ store, clock, slowdown, signal: clusterStopped }: MonitorSource, limits: RecoveryLimits, snapshot: WatchItem) {
+    const meter = new LoadMeter(clock, slowdown)
     this.#store = store
     this.#clock = clock
+    this.#meter = meter
     this.#began = clock.monotonic()
+    this.#monitor = createMonitor({ bounds: { convergenceMs: Math.max(defaultBounds.convergenceMs, limits.settleMs ?? 0) } })
+    const healthClock = {
+      elapsedMs: () => meter.awakeMs() - this.#began,
+      now: () => clock.now(),
+      reportDelayMs: () => Math.min(reportDelayMs.max, reportDelayMs.idle * meter.slowdown()),
+    }
+    this.#health = new WorkloadHealth(this.#monitor.world, healthClock, limits)
     this.#observe(snapshot, true)
-    this.preexisting = this.#problems()
+    const problems = this.#problems()
     // A snapshot is no history: what the checkers make of its order means nothing.
     this.#expected = new Set(this.#monitor.violations.map(keyOf))
-    this.#excused = new Map(this.preexisting.map((problem) => [keyOf(problem), 0]))
-    this.#readyAtStart = readyPodCounts(this.#monitor.world)
+    this.#excused = new Map(problems.map((problem) => [keyOf(problem), 0]))
     const stateRules = ['PodIpUnique', 'GenerationCountsSpec', 'JobCompletesOnce']
-    this.preexisting = [...this.preexisting, ...this.#monitor.violations.filter(({ invariant }) => stateRules.includes(invariant))]
+    const violated = this.#monitor.violations.filter(({ invariant }) => stateRules.includes(invariant))
+    this.preexisting = [...problems, ...this.#health.begin(problems), ...violated]
     const signal = AbortSignal.any([clusterStopped, this.#stopped.signal])
+    signal.addEventListener('abort', () => meter.stop(), { once: true })
+    if (signal.aborted) meter.stop()
     Promise.all([this.#watch(signal), this.#tick(signal)]).catch((error: unknown) => {
       this.#failure = error
     })
@@ -84,14 +129,40 @@ class LiveMonitor implements ClusterMonitor {
 
   async unconverged(): Promise<Violation[]> {
     await this.#catchUp()
-    const ready = readyPodCounts(this.#monitor.world)
-    const isWorse = ({ objects: [object = ''] }: Violation): boolean => (ready.get(object) ?? 0) < (this.#readyAtStart.get(object) ?? 0)
-    return this.#problems().filter((problem) => !this.#excused.has(keyOf(problem)) || isWorse(problem))
+    const problems = this.#problems().filter((problem) => !(this.#health.excuses(problem) ?? this.#excused.has(keyOf(problem))))
+    return [...problems, ...this.#health.probation().map(({ violation }) => violation)]
+  }
+
+  async awaitProbation(signal?: AbortSignal): Promise<Violation[]> {
+    for (let pods = this.#health.probation(); pods.length > 0; ) {
+      await sleep(this.#clock, 100, signal)
+      await this.#catchUp()
+      const states = pods.map(({ state }) => state())
+      const interrupted = states.filter((state) => typeof state === 'object')
+      if (interrupted.length > 0) return interrupted
+      pods = pods.filter((_, i) => states[i] === 'waiting')
+    }
+    return []
+  }
+
+  disturb(object: string, killsContainers: boolean): void {
+    this.#health.disturb(object, killsContainers)
+  }
+
+  summary(): MonitorSummary {
+    const health = this.#health
+    return {
+      nodes: this.#monitor.world.all('Node').length,
+      workloads: health.count(),
+      worse: health.worse(),
+      targetedWhileBroken: health.targetedWhileBroken(),
+      neverUp: health.neverUp(),
+    }
   }
 
   violations(): Violation[] {
     const known = new Set([...this.#expected, ...this.preexisting.map(keyOf)])
-    return this.#monitor.violations.filter((violation) => !known.has(keyOf(violation)))
+    return this.#monitor.violations.filter((violation) => !known.has(keyOf(violation)) && !this.#health.excuses(violation))
   }
 
   objects(): KubeObject[] {
@@ -115,12 +186,19 @@ class LiveMonitor implements ClusterMonitor {
     this.#stopped.abort()
   }
 
+  /** Load that has cost `overloadMs` counts as a fault, which restarts the time limits of the invariants. */
   #now(): number {
-    return Math.round(this.#clock.monotonic() - this.#began)
+    const timeMs = Math.round(this.#clock.monotonic() - this.#began)
+    const lostMs = this.#clock.monotonic() - this.#meter.workMs()
+    if (lostMs - this.#lostMs > overloadMs) {
+      this.#lostMs = lostMs
+      this.#monitor.observe({ type: 'FAULT', id: 'overload', phase: 'end', timeMs })
+    }
+    return timeMs
   }
 
   #problems(): Violation[] {
-    const all = [...convergenceProblems(this.#monitor.world), ...this.#monitor.pending()]
+    const all = [...convergenceProblems(this.#monitor.world), ...this.#monitor.pending(), ...this.#health.problems()]
     if (!this.unchecked.has('pods') && !this.unchecked.has('replicasets')) return all
     return all.filter(({ invariant }) => invariant !== 'StatusMatchesPods' && invariant !== 'EndpointsOnlyReady')
   }
@@ -132,8 +210,13 @@ class LiveMonitor implements ClusterMonitor {
       if (String.fromCharCode(...item.value.subarray(0, 8)) === 'k8s:enc:') this.unchecked.add(item.key.split('/')[2] ?? '')
     }
     // The plan's own client writes in a loop by design.
-    for (const event of registryEvents(changes, this.#now()))
-      if (!event.object.metadata.labels?.[workloadLabel]) this.#monitor.observe({ ...event, isInitial })
+    for (const event of registryEvents(changes, this.#now())) {
+      const { object } = event
+      if (object.metadata.labels?.[workloadLabel]) continue
+      const previous = this.#monitor.world.get(groupKindOf(object), object.metadata.namespace, object.metadata.name)
+      this.#monitor.observe({ ...event, isInitial })
+      this.#health.observe({ ...event, isInitial }, previous)
+    }
     this.#revision = changes.revision
   }
 
@@ -147,7 +230,10 @@ class LiveMonitor implements ClusterMonitor {
       await sleep(this.#clock, tickMs, signal)
       const timeMs = this.#now()
       this.#monitor.observe({ type: 'TIME', timeMs })
-      const current = new Set(this.#excused.size > 0 ? this.#problems().map(keyOf) : [])
+      if (this.preexisting.length === 0) continue
+      const problems = this.#problems()
+      const current = new Set(problems.map(keyOf))
+      this.#health.tick(problems)
       for (const [key, seenMs] of this.#excused)
         if (current.has(key)) this.#excused.set(key, timeMs)
         else if (timeMs - seenMs > recoveredAfterMs) this.#excused.delete(key)
@@ -155,9 +241,9 @@ class LiveMonitor implements ClusterMonitor {
   }
 
   async #catchUp(): Promise<void> {
-    const deadline = this.#clock.monotonic() + catchUpMs
+    const deadline = this.#meter.awakeMs() + catchUpMs
     let target: number | undefined
-    while (this.#failure === undefined && this.#clock.monotonic() < deadline) {
+    while (this.#failure === undefined && this.#meter.awakeMs() < deadline) {
       const known = this.#keys.size
       const { revision, items, count } = await this.#store.range({ ...registry, keysOnly: true, minModRevision: this.#revision + 1 })
       target ??= revision

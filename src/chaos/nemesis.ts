@@ -7,21 +7,23 @@
  * again before it is healed.
  */
 
-import { sleep } from '../base/clock.js'
-import { CodedError, messageOf } from '../base/errors.js'
+import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import { createRandom, type Random } from '../base/random.js'
 import { type FaultSpec, matchesActor } from '../kernel/faults.js'
 import { catalogue } from './catalogue.js'
 import { checkPlan, type Judgement } from './check-plan.js'
+import { coverageOf } from './coverage.js'
+import { Findings } from './findings.js'
 import { type Injection, inject } from './injection.js'
-import type { Plan, Probe, ProbePhase, Step } from './plan.js'
-import { look } from './probes.js'
+import { LoadMeter } from './load.js'
+import type { Plan, ProbePhase, Step } from './plan.js'
+import { ProbeRunner } from './probe-runner.js'
 import { RecoveryCheck } from './recovery.js'
 import { resolvePlan, sampleActors } from './resolve-plan.js'
-import type { ChaosEvent, ChaosResult, ProbeResult, Recovery, StepResult, Verdict } from './result.js'
+import type { ChaosEvent, ChaosResult, Recovery, Verdict } from './result.js'
 import { roundStarts, type StepSchedule } from './schedule.js'
-import { shortfallOf } from './shortfall.js'
 import type { Stage, StageEvent } from './stage.js'
+import { StepRecord } from './step-record.js'
 import { startWorkload, type Workload, type WorkloadOptions, type WorkloadResult } from './workload.js'
 
 export interface RunOptions {
@@ -43,8 +45,9 @@ export async function runPlan(stage: Stage, given: Plan, options: RunOptions = {
   return new Run(stage, plan, judgement, options).play()
 }
 
-/** How often the cluster is looked at while it is to come back. */
-const settlePollMs = 100
+/** Reading back the writes, and each `after` probe, gets at least this long. */
+const lastCheckMsMin = 1_000
+const probePhases: readonly ProbePhase[] = ['before', 'during', 'after']
 
 type Unstamped<E> = E extends unknown ? Omit<E, 'atMs'> : never
 
@@ -56,26 +59,39 @@ class Run {
   readonly #random: Random
   readonly #began: number
   readonly #recovery: RecoveryCheck
+  readonly #meter: LoadMeter
+  readonly #findings = new Findings()
+  /** Aborted when the time for faults is over. */
   readonly #over = new AbortController()
+  /** Aborted when the run is cancelled or the cluster stops. */
+  readonly #cancelled = new AbortController()
   readonly #events: ChaosEvent[] = []
-  readonly #reasons: string[] = []
-  readonly #live = new Map<string, { readonly injection: Injection; readonly step: Step }>()
-  /** The hits of each finished injection, by step. */
-  readonly #steps = new Map<string, number[]>()
-  readonly #probes = new Map<string, { name: string; phase: ProbePhase; looks: number; failures: number; lastFound?: string }>()
+  readonly #live = new Map<
+    string,
+    { readonly injection: Injection; readonly step: Step; readonly plannedMs: number; readonly sinceMs: number }
+  >()
+  readonly #steps = new Map<string, StepRecord>()
+  readonly #probes: readonly ProbeRunner[]
   readonly #recoveries: { actor: string; atMs: number; ms?: number; reason: string }[] = []
   readonly #flows: Promise<void>[] = []
   /** Who sleeps until the end of the plan's faults at most. */
   readonly #resting = new Set<() => void>()
-  #aborted = ''
-  /** It was ended early because something did not hold. */
-  #failed = false
+  /** Why the run was aborted. */
+  readonly #aborted: string[] = []
+  #endedEarly = false
+  #isUnhealed = false
+  #awaitedRecovery = false
+  /** When the time for faults began, by LoadMeter.awakeMs(). */
+  #faultsBegan = 0
   #ids = 0
 
   constructor(stage: Stage, plan: Plan, judgement: Judgement, options: RunOptions) {
     this.#stage = stage
     this.#plan = plan
-    this.#recovery = new RecoveryCheck(stage)
+    this.#meter = new LoadMeter(stage.clock, stage.slowdown)
+    const context = { stage, meter: this.#meter, findings: this.#findings, signal: this.#cancelled.signal }
+    this.#recovery = new RecoveryCheck(plan, context)
+    this.#probes = plan.probes.map((probe) => new ProbeRunner(probe, { ...context, emit: (event) => this.#tell(event) }))
     this.#judgement = judgement
     this.#options = options
     this.#random = createRandom(`nemesis/${plan.seed}`)
@@ -85,127 +101,156 @@ class Run {
   async play(): Promise<ChaosResult> {
     const startedAt = this.#stage.clock.now()
     const { signal } = this.#options
-    const stop = (): void => this.#abort('the run was cancelled')
+    const stop = (): void => this.#cancel('the run was cancelled')
     signal?.addEventListener('abort', stop, { once: true })
     if (signal?.aborted) stop()
-    const gone = (): void => this.#abort('the cluster was stopped')
+    const gone = (): void => this.#cancel('the cluster was stopped')
     this.#stage.signal?.addEventListener('abort', gone, { once: true })
+    if (this.#stage.signal?.aborted) gone()
     const listening = this.#stage.onEvent((event) => this.#happened(event))
+    const earlierCrashes = new Set(this.#stage.crashes?.())
     this.#over.signal.addEventListener('abort', () => this.#wakeAll(), { once: true })
-    this.#tell({ type: 'begun', plan: this.#plan.name, within: this.#judgement.within })
     let workload: WorkloadResult | undefined
     try {
-      workload = await this.#phases()
+      this.#tell({ type: 'begun', plan: this.#plan.name, within: this.#judgement.within })
+      if (await this.#prepare()) workload = await this.#injectAndCheck()
     } catch (error) {
-      this.#reasons.push(messageOf(error))
+      this.#findings.failures.push(messageOf(error))
     } finally {
       await this.#healAll()
       this.#recovery.stop()
+      this.#meter.stop()
       listening.cancel()
       signal?.removeEventListener('abort', stop)
       this.#stage.signal?.removeEventListener('abort', gone)
     }
-    const verdict = this.#verdict(workload)
+    for (const crash of this.#stage.crashes?.() ?? [])
+      if (!earlierCrashes.has(crash)) this.#findings.warnings.push(`"${crash.actor}" crashed, and no fault caused it: ${crash.message}`)
+    return this.#result(startedAt, workload)
+  }
+
+  #result(startedAt: number, workload: WorkloadResult | undefined): ChaosResult {
+    const { doubts, warnings } = this.#findings
+    const steps = [...this.#steps.values()]
+    const summary = this.#recovery.summary()
+    // After a failed injection the plan ends early, which explains the steps that did not run.
+    if (!this.#options.mayIdle && !this.#endedEarly) doubts.push(...steps.flatMap((step) => step.doubt() ?? []))
+    for (const name of summary?.targetedWhileBroken ?? []) doubts.push(`a fault acted on ${name}, which was already down before the plan`)
+    const verdict = this.#verdict()
     this.#tell({ type: 'ended', verdict })
-    return {
+    const result: ChaosResult = {
       plan: this.#plan,
       stage: this.#stage.name,
       startedAt,
       lengthMs: this.#now(),
       events: this.#events,
-      steps: [...this.#steps].map(([name, hits]): StepResult => ({ name, injections: hits.length, hits: hits.reduce((a, b) => a + b, 0) })),
-      probes: [...this.#probes.values()] as ProbeResult[],
+      steps: steps.map((step) => step.result()),
+      probes: probePhases.flatMap((phase) => this.#probes.flatMap((probe) => probe.result(phase) ?? [])),
       recoveries: this.#recoveries as Recovery[],
       ...(workload ? { workload } : {}),
       verdict,
       preexisting: this.#recovery.preexisting,
       warnings: [
-        ...new Set(this.#plan.steps.flatMap(({ warnings = [] }) => warnings)),
-        ...this.#plan.steps.flatMap((step) => shortfallOf(step, this.#steps.get(step.name) ?? [])),
+        ...planWarnings(this.#plan),
+        ...steps.flatMap((step) => step.shortfall() ?? []),
+        ...warnings,
         ...this.#recovery.warnings(),
       ],
+      worse: summary?.worse ?? [],
     }
+    return { ...result, ...coverageOf(result, { summary, awaitedRecovery: this.#awaitedRecovery, doubts }) }
   }
 
-  async #phases(): Promise<WorkloadResult | undefined> {
-    const { clock, transport, https } = this.#stage
+  #verdict(): Verdict {
+    const { within } = this.#judgement
+    const { failures, doubts } = this.#findings
+    if (failures.length > 0) return { outcome: 'failed', within, reasons: failures }
+    if (this.#aborted.length > 0) return { outcome: 'aborted', within, reasons: this.#aborted }
+    return { outcome: doubts.length > 0 ? 'inconclusive' : 'passed', within, reasons: doubts }
+  }
+
+  /** Resolves with whether the faults may start. */
+  async #prepare(): Promise<boolean> {
+    const { doubts } = this.#findings
     this.#tell({ type: 'phase', phase: 'before' })
-    for (const probe of this.#plan.probes) if (probe.phases.includes('before')) await this.#mustHold(probe, 'before', probe.timeoutMs)
-    if (this.#reasons.length > 0) {
-      this.#abort('the cluster was not healthy before the plan started')
-      return undefined
-    }
-    if (this.#stage.monitor && this.#options.checks !== false) await this.#recovery.start()
+    const failures = await this.#checkProbes('before')
+    if (failures.length > 0) this.#aborted.push('the cluster was not healthy before the plan started', ...failures)
+    if (this.#aborted.length + doubts.length === 0 && this.#stage.monitor && this.#options.checks !== false)
+      await this.#recovery.start().catch((error: unknown) => doubts.push(`cannot read the store before the plan: ${messageOf(error)}`))
+    return this.#aborted.length + doubts.length === 0
+  }
+
+  async #injectAndCheck(): Promise<WorkloadResult | undefined> {
+    const { clock, transport, https } = this.#stage
+    const { durationMs } = this.#plan
     const run = `${Math.floor(clock.now() / 1000).toString(36)}-${this.#random.below(36 ** 4).toString(36)}`
     const { workload: wanted } = this.#options
     const workload =
       wanted === false ? undefined : startWorkload({ clock, transports: https ? [transport, https] : [transport] }, run, wanted)
     this.#tell({ type: 'phase', phase: 'during' })
     const startedAt = clock.now()
+    this.#faultsBegan = this.#meter.awakeMs()
     for (const step of this.#plan.steps) {
-      this.#steps.set(step.name, [])
-      this.#flow(step.when ? this.#onTrigger(step) : step.schedule ? this.#bySchedule(step, step.schedule, startedAt) : this.#byTime(step))
+      this.#steps.set(step.name, new StepRecord(step))
+      const flow = step.when ? this.#onTrigger(step) : step.schedule ? this.#bySchedule(step, step.schedule, startedAt) : this.#byTime(step)
+      this.#flow(step, flow)
     }
-    for (const probe of this.#plan.probes) if (probe.phases.includes('during')) this.#flow(this.#keepLooking(probe))
-    await this.#rest(this.#plan.durationMs)
+    const phase = { durationMs, signal: this.#over.signal, rest: (ms: number) => this.#rest(ms), abort: () => this.#endEarly() }
+    const probing = this.#probes.filter(({ probe }) => probe.phases.includes('during')).map((probe) => probe.keepChecking(phase))
+    await this.#rest(durationMs)
     this.#over.abort()
-    await Promise.all(this.#flows)
+    await Promise.all([...this.#flows, ...probing])
     await this.#healAll()
     this.#tell({ type: 'phase', phase: 'healed' })
     return this.#settle(workload)
   }
 
-  /** The cluster must come back, and what was acknowledged be there. */
+  /** The cluster must come back, and what was acknowledged be there. The workload writes until then, to measure an outage to its end. */
   async #settle(workload: Workload | undefined): Promise<WorkloadResult | undefined> {
-    const { clock } = this.#stage
-    const deadline = clock.monotonic() + this.#plan.settleMs
-    const isGone = (): boolean => this.#stage.signal?.aborted === true
-    for (const problem of await this.#awaitRecovery(workload, deadline)) this.#reasons.push(problem)
-    const left = () => Math.max(1_000, deadline - clock.monotonic())
+    const { failures } = this.#findings
+    const healedAt = this.#stage.clock.monotonic()
+    const leftMs = await this.#awaitRecovery(() => workload?.acknowledgedSince(healedAt) !== false)
     await workload?.stop()
-    if (isGone()) return undefined
-    const result = await workload?.verify(left()).catch((error: unknown) => {
-      this.#reasons.push(`cannot read back the workload's writes: ${messageOf(error)}`)
+    if (this.#stage.signal?.aborted) return undefined
+    const result = await workload?.verify(leftMs * this.#meter.slowdown()).catch((error: unknown) => {
+      this.#blame([`cannot read back the workload's writes: ${messageOf(error)}`])
       return undefined
     })
     this.#tell({ type: 'phase', phase: 'after' })
-    for (const probe of this.#plan.probes) if (probe.phases.includes('after')) await this.#mustHold(probe, 'after', left())
-    const violations = this.#recovery.violations()
-    this.#reasons.push(...violations)
-    this.#failed ||= violations.length > 0
-    for (const lost of result?.lost ?? []) this.#reasons.push(`lost: ${lost}`)
-    if (result && result.acknowledged === 0 && this.#aborted === '') this.#reasons.push('no write was acknowledged')
+    this.#blame(await this.#checkProbes('after', leftMs))
+    // A workload may have broken while the probes ran.
+    if (failures.length === 0 && this.#stage.monitor && this.#probes.some((probe) => probe.result('after')))
+      await this.#awaitRecovery(() => true)
+    failures.push(...this.#recovery.violations(), ...(result?.lost ?? []).map((lost) => `lost: ${lost}`))
+    if (result?.acknowledged === 0) this.#blame(['no write was acknowledged'])
     return result
   }
 
-  /** Resolves with what is still wrong at the deadline. The workload keeps writing, so that an outage is measured to its end. */
-  async #awaitRecovery(workload: Workload | undefined, deadline: number): Promise<string[]> {
-    const { clock, signal } = this.#stage
-    const healedAt = clock.monotonic()
-    while (!signal?.aborted) {
-      const isCancelled = this.#options.signal?.aborted === true
-      if (isCancelled) this.#aborted ||= 'the run was cancelled'
-      const problems = isCancelled ? [] : await this.#recovery.unconverged()
-      const missing = await this.#recovery.missingActors()
-      if (missing.length > 0) problems.unshift(`actors did not recover within ${this.#plan.settleMs} ms: ${missing.join(', ')}`)
-      const cannotWrite = !isCancelled && workload?.acknowledgedSince(healedAt) === false
-      if (cannotWrite) problems.push('no write was acknowledged after the faults were healed')
-      if (problems.length === 0 || clock.monotonic() >= Math.max(deadline, cannotWrite ? healedAt + 1_000 : 0)) return problems
-      await sleep(clock, settlePollMs)
-    }
-    this.#aborted ||= 'the cluster was stopped'
-    return []
+  /** Resolves with the time that is left for the last checks. */
+  async #awaitRecovery(canWrite: () => boolean): Promise<number> {
+    const { problems, leftMs } = await this.#recovery.awaitRecovery(canWrite)
+    this.#awaitedRecovery = !this.#cancelled.signal.aborted
+    this.#blame(problems)
+    return this.#awaitedRecovery ? Math.max(lastCheckMsMin, leftMs) : lastCheckMsMin
   }
 
-  #verdict(workload: WorkloadResult | undefined): Verdict {
-    const { within } = this.#judgement
-    const failed = this.#failed || (workload?.lost.length ?? 0) > 0 || (this.#reasons.length > 0 && this.#aborted === '')
-    if (failed) return { outcome: 'failed', within, reasons: this.#reasons }
-    if (this.#aborted !== '') return { outcome: 'aborted', within, reasons: [this.#aborted, ...this.#reasons] }
-    const idle = [...this.#steps].filter(([, hits]) => !hits.some(Boolean)).map(([name]) => `step "${name}" never took effect`)
-    return idle.length > 0 && !this.#options.mayIdle
-      ? { outcome: 'inconclusive', within, reasons: idle }
-      : { outcome: 'passed', within, reasons: [] }
+  /** A cluster that does not recover has failed, unless the run was cut short or a fault is still active. */
+  #blame(problems: readonly string[]): void {
+    const { failures, doubts } = this.#findings
+    if (this.#cancelled.signal.aborted || this.#isUnhealed) doubts.push(...problems)
+    else failures.push(...problems)
+  }
+
+  /** Resolves with the failures. Before the plan, each probe is retried for its own timeout. */
+  async #checkProbes(phase: 'before' | 'after', limitMs?: number): Promise<string[]> {
+    const failures: string[] = []
+    const began = this.#meter.awakeMs()
+    for (const runner of this.#probes.filter(({ probe }) => probe.phases.includes(phase))) {
+      const leftMs = limitMs === undefined ? runner.probe.timeoutMs : Math.max(lastCheckMsMin, limitMs - (this.#meter.awakeMs() - began))
+      const failure = await runner.mustPass(phase, leftMs)
+      if (failure) failures.push(failure)
+    }
+    return failures
   }
 
   // Steps.
@@ -215,7 +260,7 @@ class Run {
     const times = step.times ?? (step.everyMs === undefined ? 1 : Number.POSITIVE_INFINITY)
     for (let n = 0; n < times && !this.#ended; n++) {
       if (n > 0) await this.#rest(step.everyMs ?? 0)
-      if (!this.#ended) this.#flow(this.#once(step))
+      if (!this.#ended) this.#flow(step, this.#once(step))
     }
   }
 
@@ -227,7 +272,7 @@ class Run {
       if (this.#ended) return
       const round = this.#once({ ...step, forMs: Math.min(step.forMs ?? untilMs, end - start - offsetMs) })
       if (exclusiveMs) await round
-      else this.#flow(round)
+      else this.#flow(step, round)
     }
   }
 
@@ -248,7 +293,7 @@ class Run {
         if (!this.#ended) await this.#once(step)
         busy = false
       }
-      this.#flow(once())
+      this.#flow(step, once())
     }
     if (when.type === 'actor') {
       const isMeant = (name: string) => this.#stage.actors().some((actor) => actor.name === name && matchesActor(when.actors, actor))
@@ -283,9 +328,12 @@ class Run {
     const random = this.#random.fork(id)
     const fault = sampleActors(step, this.#stage.actors(), random)
     const began = this.#now()
+    const { durationMs } = this.#plan
+    const leftMs = Math.min(durationMs - step.atMs, this.#faultsBegan + durationMs - this.#meter.awakeMs())
+    const plannedMs = Math.min(step.forMs ?? leftMs, leftMs)
     const injection = await inject(this.#stage, fault, { id, random, signal, onHit })
+    this.#live.set(id, { injection, step, plannedMs, sinceMs: this.#meter.awakeMs() })
     this.#tell({ type: 'injected', step: step.name, id, fault, actors: injection.actors })
-    this.#live.set(id, { injection, step })
     if (!catalogue[step.fault.type].lasts) return this.#heal(id)
     // A pod fault takes a while to apply, and must still end when the next step of a Workflow starts.
     const spentMs = 'selector' in fault ? this.#now() - began : 0
@@ -297,68 +345,20 @@ class Run {
     const live = this.#live.get(id)
     if (!live) return
     this.#live.delete(id)
-    const { injection, step } = live
-    const hits = await injection.heal()
-    this.#steps.get(step.name)?.push(hits)
+    const { injection, step, plannedMs, sinceMs } = live
+    const activeMs = this.#meter.awakeMs() - sinceMs
+    const hits = await injection.heal().catch((error: unknown) => {
+      this.#isUnhealed = true
+      this.#findings.doubts.push(`Cannot heal step "${step.name}", so its fault may still be active: ${messageOf(error)}`)
+      return injection.hits()
+    })
+    this.#steps.get(step.name)?.add({ hits, plannedMs, activeMs })
     this.#tell({ type: 'healed', step: step.name, id, hits })
   }
 
   async #healAll(): Promise<void> {
     this.#over.abort()
     await Promise.all([...this.#live.keys()].map((id) => this.#heal(id)))
-  }
-
-  // Probes.
-
-  /** Looks until the probe holds, for so long. */
-  async #mustHold(probe: Probe, phase: ProbePhase, timeoutMs: number): Promise<void> {
-    const { clock } = this.#stage
-    const deadline = clock.monotonic() + timeoutMs
-    for (;;) {
-      const found = await look(this.#stage, probe)
-      if (found === undefined) return this.#looked(probe, phase, undefined)
-      if (clock.monotonic() >= deadline) {
-        this.#looked(probe, phase, found)
-        this.#reasons.push(`probe "${probe.name}" failed ${phase} the plan: ${found}`)
-        return
-      }
-      await sleep(clock, Math.min(settlePollMs, probe.everyMs))
-    }
-  }
-
-  async #keepLooking(probe: Probe): Promise<void> {
-    const endMs = this.#now() + this.#plan.durationMs
-    while (!this.#ended) {
-      const found = await look(this.#stage, probe)
-      this.#looked(probe, 'during', found)
-      if (found !== undefined && probe.abort && this.#exceedsTolerance(probe, endMs)) {
-        this.#reasons.push(`probe "${probe.name}" failed: ${found}`)
-        this.#failed = true
-        return this.#abort(`probe "${probe.name}" failed`)
-      }
-      await this.#rest(probe.everyMs)
-    }
-    const { looks, failures, lastFound } = this.#probes.get(`${probe.name}/during`) ?? { looks: 0, failures: 0 }
-    if (looks === 0 || failures / looks <= probe.tolerance) return
-    this.#reasons.push(`probe "${probe.name}" failed ${failures} of ${looks} checks: ${lastFound}`)
-  }
-
-  /** Whether the probe fails even if all its remaining checks pass. */
-  #exceedsTolerance({ name, everyMs, tolerance }: Probe, endMs: number): boolean {
-    const { looks = 0, failures = 0 } = this.#probes.get(`${name}/during`) ?? {}
-    return failures > tolerance * (looks + Math.max(0, Math.floor((endMs - this.#now()) / everyMs)))
-  }
-
-  #looked({ name }: Probe, phase: ProbePhase, found: string | undefined): void {
-    const key = `${name}/${phase}`
-    const counts = this.#probes.get(key) ?? { name, phase, looks: 0, failures: 0 }
-    this.#probes.set(key, counts)
-    counts.looks++
-    if (found !== undefined) {
-      counts.failures++
-      counts.lastFound = found
-    }
-    this.#tell({ type: 'probe', probe: name, phase, ok: found === undefined, ...(found === undefined ? {} : { found }) })
   }
 
   // Time and news.
@@ -371,10 +371,16 @@ class Run {
     return this.#over.signal.aborted
   }
 
-  #abort(reason: string): void {
-    if (this.#ended) return
-    this.#aborted = reason
+  #endEarly(): void {
+    this.#endedEarly ||= !this.#ended
     this.#over.abort()
+  }
+
+  #cancel(reason: string): void {
+    if (this.#cancelled.signal.aborted) return
+    this.#aborted.push(reason)
+    this.#cancelled.abort()
+    this.#endEarly()
   }
 
   /** Sleeps, but not past the end of the plan's faults. */
@@ -395,12 +401,15 @@ class Run {
     for (const wake of [...this.#resting]) wake()
   }
 
-  #flow(work: Promise<void>): void {
+  /** A step that cannot be injected ends the plan, and shows nothing about the cluster. */
+  #flow({ name }: Step, work: Promise<void>): void {
     this.#flows.push(
       work.catch((error: unknown) => {
-        this.#reasons.push(messageOf(error))
-        this.#failed = true
-        this.#abort(`cannot run a step: ${messageOf(error)}`)
+        const message = messageOf(error)
+        this.#findings.doubts.push(
+          codeOf(error) === 'InjectionFailed' ? `${message} (step "${name}")` : `Cannot inject step "${name}": ${message}`,
+        )
+        this.#endEarly()
       }),
     )
   }
@@ -408,7 +417,7 @@ class Run {
   #happened({ type, actor, reason }: StageEvent): void {
     this.#tell({ type: 'actor', event: type, actor, ...(reason === undefined ? {} : { reason }) })
     if (type === 'degraded' && !this.#recovery.wasDown(actor))
-      this.#reasons.push(`"${actor}" is degraded: ${reason ?? 'too many restarts'}`)
+      this.#findings.failures.push(`"${actor}" is degraded: ${reason ?? 'too many restarts'}`)
     const open = this.#recoveries.findLast((recovery) => recovery.actor === actor && recovery.ms === undefined)
     // A start that failed is no second death: it is away all the time.
     if (type === 'ended' && !open) this.#recoveries.push({ actor, atMs: this.#now(), reason: reason ?? '' })
@@ -421,6 +430,15 @@ class Run {
     this.#recovery.observe(stamped)
     this.#options.onEvent?.(stamped)
   }
+}
+
+function planWarnings({ steps, probes }: Plan): string[] {
+  const unused = probes.flatMap(({ name, phases, tolerance, abort }) =>
+    (tolerance > 0 || abort) && !phases.includes('during')
+      ? `probe "${name}" sets tolerance or abort, which apply only to the phase "during"`
+      : [],
+  )
+  return [...new Set(steps.flatMap(({ warnings = [] }) => warnings)), ...unused]
 }
 
 /** Faults put in force one by one, outside any plan; for `cluster.chaos.inject` and scenarios. */

@@ -37,15 +37,18 @@ export function parsePlanText(text: string): Plan {
 /** The plan that an object describes. Throws code 'InvalidPlan', details {path}. */
 export function parsePlan(value: unknown): Plan {
   const reader = new PlanReader(isChaosMesh(value) ? planOfChaosMesh([value]) : value, '')
+  const stableFor = reader.has('stableForMs') ? 'stableForMs' : 'stableFor'
   const plan: Plan = {
     name: reader.text('name'),
     stage: reader.choice('stage', ['threads', 'sim', 'any'], 'any'),
     seed: String(reader.take('seed') ?? '1'),
     durationMs: reader.duration(reader.has('durationMs') ? 'durationMs' : 'duration', { min: 1, max: dayMs }),
     settleMs: reader.duration(reader.has('settleMs') ? 'settleMs' : 'settle', notOverADay, 60_000),
+    ...(reader.has(stableFor) ? { stableForMs: reader.duration(stableFor, notOverADay) } : {}),
     steps: reader.list('steps').map((step, i) => parseStep(step, i)),
     probes: reader.list('probes').map((probe, i) => parseProbe(probe, i)),
   }
+  reader.take(stableFor)
   reader.end()
   for (const list of ['steps', 'probes'] as const) {
     const seen = new Set<string>()
@@ -151,6 +154,7 @@ function parseTrigger(reader: PlanReader): Trigger {
 
 function parseProbe(value: unknown, i: number): Probe {
   const reader = new PlanReader(value, `probes[${i}]`)
+  const successThreshold = reader.integer('successThreshold', { min: 1, max: 10_000 }, 1)
   const probe: Probe = {
     name: reader.text('name'),
     phases: reader.choices('phases', ['before', 'during', 'after'], ['before', 'after']),
@@ -158,9 +162,14 @@ function parseProbe(value: unknown, i: number): Probe {
     timeoutMs: Math.max(10, durationOf(reader, 'timeout', 5_000) ?? 5_000),
     tolerance: reader.number('tolerance', { min: 0, max: 1 }, 0),
     abort: reader.boolean('abort', false),
+    ...(reader.boolean('strict', false) ? { strict: true } : {}),
+    ...(successThreshold > 1 ? { successThreshold } : {}),
     check: parseCheck(reader.object('check')),
   }
   reader.end()
+  if (probe.strict && probe.tolerance > 0) refusePlan(reader.at('tolerance'), 'must be 0 in a strict probe')
+  if (successThreshold > 1 && probe.phases.every((phase) => phase === 'during'))
+    refusePlan(reader.at('successThreshold'), 'applies only to the phases "before" and "after"')
   return probe
 }
 
@@ -198,10 +207,12 @@ function parseObjectCheck(reader: PlanReader): Check {
     wanted = { type: condition.text('type'), status: condition.text('status', 'True') }
     condition.end()
   }
+  const exists = reader.boolean('exists', true)
+  if (!exists && (field !== undefined || wanted)) refusePlan(reader.at('exists'), 'is false, which excludes "field" and "condition"')
   return {
     type: 'object',
     path,
-    exists: reader.boolean('exists', true),
+    exists,
     ...(typeof field === 'string' ? { field, equals } : {}),
     ...(wanted ? { condition: wanted } : {}),
   }

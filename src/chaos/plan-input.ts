@@ -70,6 +70,8 @@ export interface ProbeInput {
   readonly timeout?: Duration
   readonly tolerance?: number
   readonly abort?: boolean
+  readonly strict?: boolean
+  readonly successThreshold?: number
   readonly check:
     | { readonly type: 'http'; readonly url: string; readonly status?: number }
     | {
@@ -88,6 +90,7 @@ export interface PlanInput {
   readonly name: string
   readonly duration: Duration
   readonly settle?: Duration
+  readonly stableFor?: Duration
   readonly seed?: string | number
   readonly stage?: Plan['stage']
   readonly steps?: readonly StepInput[]

@@ -20,6 +20,8 @@ export interface Plan {
   readonly durationMs: number
   /** How long afterwards the probes of `after` may take to hold. */
   readonly settleMs: number
+  /** How long a pod that restarted or was replaced must stay ready, at least. Default: see invariants/workload-health.ts. */
+  readonly stableForMs?: number
   readonly steps: readonly Step[]
   readonly probes: readonly Probe[]
 }
@@ -69,10 +71,14 @@ export interface Probe {
   /** Period in phase 'during'. */
   readonly everyMs: number
   readonly timeoutMs: number
-  /** The share of looks in phase 'during' that may fail. */
+  /** The fraction of the time of phase 'during' for which checks may fail. */
   readonly tolerance: number
   /** Whether a failure beyond the tolerance ends the plan at once. */
   readonly abort: boolean
+  /** In phases 'before' and 'after', a failed check is not retried. */
+  readonly strict?: boolean
+  /** In phases 'before' and 'after', the number of checks in a row that must pass. Default 1. */
+  readonly successThreshold?: number
   readonly check: Check
 }
 

@@ -1,49 +1,98 @@
-/** Probes: looks at the cluster that must find it steady. A look never throws: what goes wrong is what it found. */
-import { CodedError, messageOf } from '../base/errors.js'
+/** One check of a probe. */
+import { codeOf, messageOf } from '../base/errors.js'
 import { matchesActor } from '../kernel/faults.js'
+import { isSame } from './invariants/kubernetes/same.js'
+import type { LoadMeter } from './load.js'
 import type { Check, Probe } from './plan.js'
-import type { Stage } from './stage.js'
+import type { CommandOptions, Stage } from './stage.js'
 
-/** What a look found: undefined when all is as it should be, else what is wrong. */
-export type Finding = string | undefined
+/** Undefined if the check passed, otherwise what is wrong. */
+type Finding = string | undefined
 
-export async function look(stage: Stage, { check, timeoutMs }: Pick<Probe, 'check' | 'timeoutMs'>): Promise<Finding> {
-  try {
-    return await within(stage, timeoutMs, perform(stage, check, timeoutMs))
-  } catch (error) {
-    return messageOf(error)
-  }
+export interface CheckResult {
+  /** 'overloaded': it passed after its timeout, on a machine so slow that this shows nothing. 'unusable': it could not start. */
+  readonly outcome: 'passed' | 'failed' | 'overloaded' | 'unusable' | 'cancelled'
+  readonly ms: number
+  readonly found?: string
+  readonly output?: string
 }
 
-function within<T>({ clock }: Stage, ms: number, work: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = clock.after(ms, () => reject(new CodedError('DeadlineExceeded', `no response within ${ms} ms`)))
-    const settle =
-      <A>(run: (value: A) => void) =>
-      (value: A): void => {
-        timer.cancel()
-        run(value)
-      }
-    work.then(settle(resolve), settle(reject))
+export interface CheckOptions {
+  readonly meter: LoadMeter
+  readonly signal: AbortSignal
+  /** How long the probe's last passing check took. */
+  readonly usualMs: number | undefined
+}
+
+const outputMax = 2_000
+const dayMs = 86_400_000
+
+/** Never rejects. */
+export function runCheck(stage: Stage, { check, timeoutMs }: Probe, { meter, signal, usualMs }: CheckOptions): Promise<CheckResult> {
+  return new Promise((resolve) => {
+    const { clock } = stage
+    const [began, beganAwake] = [clock.monotonic(), meter.awakeMs()]
+    const abandon = new AbortController()
+    let output = ''
+    let isLate = false
+    const finish = (outcome: CheckResult['outcome'], found?: string): void => {
+      timer.cancel()
+      signal.removeEventListener('abort', cancel)
+      const ms = Math.round(clock.monotonic() - began)
+      resolve({ outcome, ms, ...(found ? { found: found + lastLineOf(output) } : {}), ...(output ? { output } : {}) })
+    }
+    const giveUp = (outcome: CheckResult['outcome'], found?: string): void => {
+      finish(outcome, found)
+      abandon.abort()
+    }
+    const cancel = (): void => giveUp('cancelled')
+    // A check gets more time only if load can explain its delay: one that usually takes 10 ms does not need 5 s on any machine.
+    const onTimeout = (): void => {
+      const limitMs = Math.max(timeoutMs, Math.min(timeoutMs, 2 * (usualMs ?? timeoutMs)) * meter.slowdown())
+      const leftMs = limitMs - (meter.awakeMs() - beganAwake)
+      if (leftMs <= 2) return giveUp('failed', `no response within ${timeoutMs} ms`)
+      isLate = true
+      timer = clock.after(leftMs, onTimeout)
+    }
+    let timer = clock.after(timeoutMs, onTimeout)
+    if (signal.aborted) return cancel()
+    signal.addEventListener('abort', cancel, { once: true })
+    const onOutput = (text: string): void => void (output = (output + text).slice(-outputMax))
+    perform(stage, check, { signal: abandon.signal, onOutput }).then(
+      (found) => {
+        if (found !== undefined) finish('failed', found)
+        else if (isLate) finish('overloaded', `no response within ${timeoutMs} ms on an overloaded machine`)
+        else finish('passed')
+      },
+      (error: unknown) => finish(codeOf(error) === 'InvalidPlan' ? 'unusable' : 'failed', messageOf(error)),
+    )
   })
 }
 
-async function perform(stage: Stage, check: Check, timeoutMs: number): Promise<Finding> {
+/** Without control characters, because it is printed to a terminal. */
+function lastLineOf(output: string): string {
+  const line = output.trim().split('\n').at(-1) ?? ''
+  return line && `: ${line.replace(/\p{Cc}/gu, ' ').slice(-200)}`
+}
+
+async function perform(stage: Stage, check: Check, options: CommandOptions): Promise<Finding> {
   switch (check.type) {
     case 'http': {
-      const status = await stage.http?.(check.url, timeoutMs)
+      const status = await stage.http?.(check.url, options.signal)
       return status === check.status ? undefined : `${check.url} returned ${status}, expected ${check.status}`
     }
     case 'command': {
-      const code = await stage.command?.(check.command, timeoutMs)
+      const code = await stage.command?.(check.command, options)
       return code === check.exitCode ? undefined : `${check.command[0]} exited with ${code}, expected ${check.exitCode}`
     }
     case 'actor': {
-      const wrong = stage.actors().filter((actor) => matchesActor(check.actors, actor) && actor.running !== check.running)
+      const matching = stage.actors().filter((actor) => matchesActor(check.actors, actor))
+      if (check.running && matching.length === 0) return `no actor matches ${check.actors.join(', ')}`
+      const wrong = matching.filter(({ running }) => running !== check.running)
       return wrong.length === 0 ? undefined : `${wrong.map(({ name }) => name).join(', ')} ${check.running ? 'not running' : 'running'}`
     }
     case 'object':
-      return lookAtObject(stage, check, timeoutMs)
+      return checkObject(stage, check, options.signal)
   }
 }
 
@@ -51,17 +100,19 @@ interface Conditions {
   readonly status?: { readonly conditions?: readonly { readonly type?: string; readonly status?: string }[] }
 }
 
-async function lookAtObject({ transport }: Stage, check: Check & { type: 'object' }, timeoutMs: number): Promise<Finding> {
+async function checkObject({ transport }: Stage, check: Check & { type: 'object' }, signal: AbortSignal): Promise<Finding> {
   const { path, exists, field, equals, condition } = check
-  const { status, body } = await transport.request({ method: 'GET', path, headers: { 'user-agent': userAgent } }, { timeoutMs })
+  const { status, body } = await transport.request(
+    { method: 'GET', path, headers: { 'user-agent': userAgent } },
+    { signal, timeoutMs: dayMs },
+  )
   if (!exists) return status === 404 ? undefined : `${path} returned ${status}, expected 404`
   if (status !== 200) return `${path} returned ${status}`
   if (field === undefined && !condition) return undefined
   const object = JSON.parse(new TextDecoder().decode(body)) as Conditions
   if (field !== undefined) {
     const value = field.split('.').reduce<unknown>((at, name) => (at as Record<string, unknown> | undefined)?.[name], object)
-    if (JSON.stringify(value) !== JSON.stringify(equals))
-      return `${path}: ${field} is ${JSON.stringify(value)}, expected ${JSON.stringify(equals)}`
+    if (!isSame(value, equals)) return `${path}: ${field} is ${JSON.stringify(value)}, expected ${JSON.stringify(equals)}`
   }
   if (condition) {
     const found = object.status?.conditions?.find(({ type }) => type === condition.type)?.status

@@ -1,25 +1,57 @@
 /** Decides whether a cluster has recovered from a plan, and keeps apart what was broken before the plan. */
+import { sleep } from '../base/clock.js'
 import { messageOf } from '../base/errors.js'
-import { describeViolation } from './invariants/violation.js'
-import type { ClusterMonitor } from './live-checks.js'
+import { catalogue, type Fault } from './catalogue.js'
+import { formatDuration } from './duration.js'
+import type { Findings } from './findings.js'
+import { describeViolation, type Violation } from './invariants/violation.js'
+import type { ClusterMonitor, MonitorSummary } from './live-checks.js'
+import { Deadline, type LoadMeter } from './load.js'
+import type { Plan } from './plan.js'
 import type { ChaosEvent } from './result.js'
 import type { Stage } from './stage.js'
 
+export interface RecoveryContext {
+  readonly stage: Stage
+  readonly meter: LoadMeter
+  readonly findings: Findings
+  /** Aborted when the run is cancelled. */
+  readonly signal: AbortSignal
+}
+
+interface State {
+  readonly problems: string[]
+  readonly isOnProbation: boolean
+  /** Why convergence could not be checked. */
+  readonly unknown?: string
+}
+
+const pollMs = 100
+/** A write gets at least this long after the faults, whatever `settle` is. */
+const writeMsMin = 1_000
+const containerKillers: readonly string[] = ['container-kill', 'pod-failure', 'node-stop']
+
+const notConverged = (problem: Violation): string => `not converged: ${describeViolation(problem)}`
+
 export class RecoveryCheck {
   readonly preexisting: string[] = []
-  readonly #stage: Stage
+  readonly #context: RecoveryContext
+  readonly #plan: Plan
   readonly #downBefore = new Set<string>()
   readonly #faulted = new Set<string>()
+  readonly #injected = new Map<string, { readonly fault: Fault; readonly actors: readonly string[] }>()
   #monitor: ClusterMonitor | undefined
 
-  constructor(stage: Stage) {
-    this.#stage = stage
+  constructor(plan: Plan, context: RecoveryContext) {
+    this.#plan = plan
+    this.#context = context
   }
 
   /** Records the state before the plan. Without this call, only the actors are checked. */
   async start(): Promise<void> {
-    this.#monitor = await this.#stage.monitor?.()
-    for (const { name, running } of this.#stage.actors()) if (!running) this.#downBefore.add(name)
+    const { stage } = this.#context
+    this.#monitor = await stage.monitor?.(this.#plan)
+    for (const { name, running } of stage.actors()) if (!running) this.#downBefore.add(name)
     for (const name of this.#downBefore) this.preexisting.push(`actor "${name}" was not running`)
     for (const problem of this.#monitor?.preexisting ?? []) this.preexisting.push(describeViolation(problem))
   }
@@ -27,12 +59,13 @@ export class RecoveryCheck {
   observe(event: ChaosEvent): void {
     if (event.type === 'injected') {
       for (const actor of event.actors) this.#faulted.add(actor)
+      this.#injected.set(event.id, event)
       this.#monitor?.fault(event.id, 'begin')
       // A forced deletion gives up the at-most-one guarantee by definition.
       if (event.fault.type === 'pod-kill' && event.fault.gracePeriod === 0)
         for (const pod of event.actors) this.#monitor?.expect('StatefulSetAtMostOne', `Pod ${pod}`)
     }
-    if (event.type === 'healed') this.#monitor?.fault(event.id, 'end')
+    if (event.type === 'healed') this.#healed(event.id)
     if (event.type !== 'actor') return
     if (event.event === 'running') this.#downBefore.delete(event.actor)
     this.#monitor?.fault(`down/${event.actor}`, event.event === 'running' ? 'end' : 'begin')
@@ -42,25 +75,46 @@ export class RecoveryCheck {
     return this.#downBefore.has(actor)
   }
 
-  /** The actors that are not running, or that had a fault and do not respond. */
-  async missingActors(): Promise<string[]> {
-    const actors = this.#stage.actors().filter(({ name }) => !this.wasDown(name))
-    const responses = await Promise.all(
-      actors.map(({ name, running }) => running && (!this.#faulted.has(name) || this.#stage.responds?.(name))),
-    )
-    return actors.filter((_, i) => responses[i] === false).map(({ name }) => name)
-  }
-
-  async unconverged(): Promise<string[]> {
-    try {
-      return ((await this.#monitor?.unconverged()) ?? []).map((problem) => `not converged: ${describeViolation(problem)}`)
-    } catch (error) {
-      return [`cannot check convergence: ${messageOf(error)}`]
+  /**
+   * Waits up to `settle` for the cluster to be healthy, and then for as long as its pods are on probation. Resolves with what is still
+   * wrong, and with how much of `settle` was left.
+   */
+  async awaitRecovery(canWrite: () => boolean): Promise<{ problems: string[]; leftMs: number }> {
+    const { stage, meter, findings, signal } = this.#context
+    const { settleMs } = this.#plan
+    const [settle, firstWrite] = [new Deadline(meter, settleMs), new Deadline(meter, Math.max(settleMs, writeMsMin))]
+    let leftMs: number | undefined
+    let isExtended = false
+    for (let before = ''; !signal.aborted; await sleep(stage.clock, pollMs)) {
+      // Taken first, so that a slow check cannot turn an old state into a missed deadline.
+      const deadline = canWrite() ? settle : firstWrite
+      const [isLate, isOver] = [deadline.isLate(), deadline.isOver()]
+      const { problems, isOnProbation, unknown } = await this.#state(canWrite)
+      if (signal.aborted) break
+      if (problems.length === 0 && !unknown) {
+        leftMs ??= settle.leftMs()
+        if (isOnProbation && !isLate) continue
+        const interrupted = isOnProbation ? await this.#awaitProbation() : []
+        if (isExtended && interrupted.length === 0)
+          findings.doubts.push(`the cluster recovered only after "settle" (${formatDuration(settleMs)}), on an overloaded machine`)
+        return { problems: interrupted, leftMs }
+      }
+      if (isOver && unknown) findings.doubts.push(unknown)
+      if (isOver) return { problems, leftMs: 0 }
+      isExtended ||= isLate && problems.length > 0
+      if (before !== problems.join()) deadline.noteProgress()
+      before = problems.join()
     }
+    return { problems: [], leftMs: 0 }
   }
 
   violations(): string[] {
     return (this.#monitor?.violations() ?? []).map((violation) => `invariant violated: ${describeViolation(violation)}`)
+  }
+
+  /** Undefined if the cluster was not monitored. */
+  summary(): MonitorSummary | undefined {
+    return this.#monitor?.summary()
   }
 
   warnings(): string[] {
@@ -69,5 +123,44 @@ export class RecoveryCheck {
 
   stop(): void {
     this.#monitor?.stop()
+  }
+
+  #healed(id: string): void {
+    this.#monitor?.fault(id, 'end')
+    const injected = this.#injected.get(id)
+    this.#injected.delete(id)
+    const kind = injected && { pod: 'Pod', node: 'Node' }[catalogue[injected.fault.type].layer as string]
+    if (kind) for (const name of injected.actors) this.#monitor?.disturb(`${kind} ${name}`, containerKillers.includes(injected.fault.type))
+  }
+
+  async #state(canWrite: () => boolean): Promise<State> {
+    let unknown: string | undefined
+    const unconverged = await this.#monitor?.unconverged().catch((error: unknown) => {
+      unknown = `cannot check convergence: ${messageOf(error)}`
+    })
+    const problems = (unconverged ?? []).filter(({ invariant }) => invariant !== 'StaysReady').map(notConverged)
+    const isOnProbation = problems.length < (unconverged ?? []).length
+    const missing = await this.#missingActors()
+    if (missing.length > 0) problems.unshift(`actors did not recover within ${this.#plan.settleMs} ms: ${missing.join(', ')}`)
+    if (!canWrite()) problems.push('no write was acknowledged after the faults were healed')
+    return { problems, isOnProbation, ...(unknown ? { unknown } : {}) }
+  }
+
+  async #awaitProbation(): Promise<string[]> {
+    const { findings, signal } = this.#context
+    try {
+      return ((await this.#monitor?.awaitProbation(signal)) ?? []).map(notConverged)
+    } catch (error) {
+      if (!signal.aborted) findings.doubts.push(`cannot check convergence: ${messageOf(error)}`)
+      return []
+    }
+  }
+
+  /** The actors that are not running, or that had a fault and do not respond. */
+  async #missingActors(): Promise<string[]> {
+    const { stage } = this.#context
+    const actors = stage.actors().filter(({ name }) => !this.wasDown(name))
+    const responses = await Promise.all(actors.map(({ name, running }) => running && (!this.#faulted.has(name) || stage.responds?.(name))))
+    return actors.filter((_, i) => responses[i] === false).map(({ name }) => name)
   }
 }

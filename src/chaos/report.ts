@@ -24,8 +24,9 @@ export function reportHtml(result: ChaosResult, { checks = [], commands = [], me
     verdict.within === 'safe' ? 'all faults are within the fault model' : 'unsafe faults: failures and data loss are possible'
   }</p></header>
 ${reasonList(verdict.reasons)}
-${listSection('Warnings', result.warnings)}${listSection('Broken before the run', result.preexisting)}
+${listSection('Ended worse than it began', result.worse)}${listSection('Warnings', result.warnings)}${listSection('Broken before the run', result.preexisting)}
 <section class="cards">${cards(result)}</section>
+${listSection('Checked', result.checked, 'plain')}${listSection('Not checked', result.notChecked, 'plain')}
 ${checks.length > 0 ? checksSection(checks) : ''}
 <section><h2>Timeline</h2>${timelineChart(bandsOf(result), lengthMs)}</section>
 ${workload ? writesSection(workload, result) : ''}
@@ -42,8 +43,8 @@ ${probeSection(result)}
 /** More than this are folded away. */
 const reasonsShown = 5
 
-function reasonList(reasons: readonly string[]): string {
-  const list = (some: readonly string[]) => `<ul class="reasons">${some.map((reason) => `<li>${text(reason)}</li>`).join('')}</ul>`
+function reasonList(reasons: readonly string[], kind = 'reasons'): string {
+  const list = (some: readonly string[]) => `<ul class="${kind}">${some.map((reason) => `<li>${text(reason)}</li>`).join('')}</ul>`
   if (reasons.length === 0) return ''
   const rest = reasons.slice(reasonsShown)
   return rest.length === 0
@@ -51,16 +52,16 @@ function reasonList(reasons: readonly string[]): string {
     : `${list(reasons.slice(0, reasonsShown))}<details class="inline"><summary>and ${rest.length} more</summary>${list(rest)}</details>`
 }
 
-function listSection(title: string, items: readonly string[] = []): string {
-  return items.length > 0 ? `<section><h2>${title}</h2>${reasonList(items)}</section>` : ''
+function listSection(title: string, items: readonly string[] = [], kind?: string): string {
+  return items.length > 0 ? `<section><h2>${title}</h2>${reasonList(items, kind)}</section>` : ''
 }
 
-function headline({ verdict, workload }: ChaosResult): string {
+function headline({ verdict, workload, worse = [] }: ChaosResult): string {
   const words = { passed: 'Passed', failed: 'Failed', aborted: 'Aborted', inconclusive: 'Inconclusive' }[verdict.outcome]
-  if (verdict.outcome !== 'passed' && !workload?.lost.length) return [words, ...verdict.reasons.slice(0, 1)].join(': ')
-  if (!workload) return words
-  const lost = workload.lost.length === 0 ? 'no acknowledged write was lost' : `${workload.lost.length} acknowledged writes were lost`
-  return `${words}: ${lost}`
+  if (workload?.lost.length) return `${words}: ${workload.lost.length} acknowledged writes were lost`
+  if (verdict.outcome !== 'passed') return [words, ...verdict.reasons.slice(0, 1)].join(': ')
+  if (worse.length > 0) return `${words}, but ${worse.length === 1 ? 'a workload' : `${worse.length} workloads`} ended worse`
+  return workload ? `${words}: no acknowledged write was lost in Troupe's own test of the store` : words
 }
 
 function cards({ workload, recoveries, events }: ChaosResult): string {
@@ -75,8 +76,8 @@ function cards({ workload, recoveries, events }: ChaosResult): string {
       : []),
     ...(workload
       ? [
-          card(String(workload.acknowledged), 'writes acknowledged'),
-          card(String(workload.lost.length), 'writes lost'),
+          card(String(workload.acknowledged), 'test writes acknowledged'),
+          card(String(workload.lost.length), 'test writes lost'),
           card(formatDuration(workload.longestGapMs), 'longest write outage'),
         ]
       : []),
@@ -90,7 +91,7 @@ function writesSection(workload: WorkloadResult, result: ChaosResult): string {
       ? `Latency: median ${formatDuration(percentile(latencies, 0.5))}, p99 ${formatDuration(percentile(latencies, 0.99))}, maximum ${formatDuration(Math.max(...latencies))}.`
       : 'No write was acknowledged.'
   const bands = faultBands(result)
-  return `<section><h2>Writes</h2><p>${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome. ${summary}</p>
+  return `<section><h2>Test writes</h2><p>Troupe's own client wrote ConfigMaps to test the cluster's store. They are not your applications' data.</p><p>${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome. ${summary}</p>
 ${latencyPlot(workload, bands, result.lengthMs)}${rateChart(workload, bands, result.lengthMs)}</section>`
 }
 
@@ -139,13 +140,23 @@ function recoverySection({ recoveries }: ChaosResult): string {
 <details class="inline"><summary>All crashes</summary>${table(head, rows)}</details></section>`
 }
 
-function probeSection({ probes }: ChaosResult): string {
+const failedChecksShown = 500
+
+function probeSection({ probes, events }: ChaosResult): string {
   if (probes.length === 0) return ''
-  const rows = probes.map(({ name, phase, looks, failures, lastFound }) => [
+  const rows = probes.map(({ name, phase, looks, failures, inconclusive = 0, failedMs, observedMs = 0, lastFound }) => [
     name,
     phase,
-    `${looks - failures} of ${looks}`,
+    `${looks - failures - inconclusive} of ${looks}`,
+    failedMs === undefined ? '' : `${formatDuration(failedMs)} of ${formatDuration(observedMs)}`,
     lastFound ?? '',
   ])
-  return `<section><h2>Probes</h2>${table(['probe', 'phase', 'passed', 'last failure'], rows)}</section>`
+  const failed = events.flatMap((event) => (event.type === 'probe' && !event.ok ? [event] : []))
+  const checks = failed.slice(0, failedChecksShown).map(({ probe, phase, atMs, found = '', output }) => {
+    const line = `<p>${text(`${formatDuration(atMs)}, ${probe} (${phase}): ${found}`)}</p>`
+    return output ? `${line}<pre>${text(output)}</pre>` : line
+  })
+  const summary = `Checks that did not pass (${checks.length < failed.length ? `the first ${checks.length} of ` : ''}${failed.length})`
+  return `<section><h2>Probes</h2>${table(['probe', 'phase', 'passed', 'failed for', 'last failure'], rows)}
+${failed.length > 0 ? `<details class="inline"><summary>${summary}</summary>${checks.join('')}</details>` : ''}</section>`
 }

@@ -11,14 +11,26 @@ export type ChaosEvent = { readonly atMs: number } & (
   | { readonly type: 'acted'; readonly step: string; readonly id: string }
   | { readonly type: 'healed'; readonly step: string; readonly id: string; readonly hits: number }
   | { readonly type: 'actor'; readonly event: 'running' | 'ended' | 'degraded'; readonly actor: string; readonly reason?: string }
-  | { readonly type: 'probe'; readonly probe: string; readonly phase: ProbePhase; readonly ok: boolean; readonly found?: string }
+  | {
+      readonly type: 'probe'
+      readonly probe: string
+      readonly phase: ProbePhase
+      readonly ok: boolean
+      readonly found?: string
+      /** How long the check took. It ended at `atMs`. */
+      readonly ms?: number
+      /** The end of a command's stdout and stderr. */
+      readonly output?: string
+      /** The check neither passed nor failed: it could not start, or the machine was overloaded. */
+      readonly inconclusive?: boolean
+    }
   | { readonly type: 'phase'; readonly phase: 'before' | 'during' | 'healed' | 'after' }
   | { readonly type: 'ended'; readonly verdict: Verdict }
 )
 
 /**
  * passed: all held. failed: something acknowledged was lost, a probe did not hold, or the cluster did not come back.
- * inconclusive: nothing failed, but a step of the plan never came about, so it proves nothing. aborted: it was ended early.
+ * inconclusive: nothing failed, but something could not be injected or observed. aborted: it was ended early.
  */
 export interface Verdict {
   readonly outcome: 'passed' | 'failed' | 'inconclusive' | 'aborted'
@@ -39,6 +51,13 @@ export interface ProbeResult {
   readonly looks: number
   readonly failures: number
   readonly lastFound?: string
+  /** The output of the last command that failed. */
+  readonly lastOutput?: string
+  /** Checks that neither passed nor failed. */
+  readonly inconclusive?: number
+  /** In phase 'during': for how long checks failed, out of the time observed. */
+  readonly failedMs?: number
+  readonly observedMs?: number
 }
 
 /** From an actor's end to its next readiness. */
@@ -64,6 +83,11 @@ export interface ChaosResult {
   readonly verdict: Verdict
   /** What was already broken before the plan. It does not affect the verdict. */
   readonly preexisting?: readonly string[]
-  /** Steps that took effect fewer times than asked, and checks that could not be made. */
+  /** Steps that took effect fewer times than asked, checks that passed only on a retry, and crashes that no fault caused. */
   readonly warnings?: readonly string[]
+  /** The workloads that ended worse than they began, whatever the verdict. */
+  readonly worse?: readonly string[]
+  /** What the verdict covers, and what it does not. */
+  readonly checked?: readonly string[]
+  readonly notChecked?: readonly string[]
 }

@@ -7,7 +7,9 @@ import type { Clock } from '../base/clock.js'
 import type { PodEffect } from '../base/pod-effects.js'
 import type { Transport } from '../client/transport.js'
 import type { FaultHost } from '../kernel/host.js'
+import type { RecoveryLimits } from './invariants/workload-health.js'
 import type { ClusterMonitor } from './live-checks.js'
+import type { Slowdown } from './load.js'
 import type { StageActor, StageName } from './vocabulary.js'
 
 /** Something that happened to an actor. */
@@ -18,6 +20,13 @@ export interface StageEvent {
 }
 
 export type Undo = () => Promise<unknown>
+
+export interface CommandOptions {
+  /** Kills the program. */
+  readonly signal: AbortSignal
+  /** Called with its stdout and stderr. */
+  readonly onOutput: (text: string) => void
+}
 
 /** Access to the nodes of a live cluster. A method resolves with false if there was nothing to act on. */
 export interface NodeControl {
@@ -43,7 +52,11 @@ export interface Stage {
   /** Whether the actor's event loop responds. */
   responds?(actor: string): Promise<boolean>
   /** Starts checking the Kubernetes invariants. Absent in the simulator, where the scenario checks them. */
-  monitor?(): Promise<ClusterMonitor>
+  monitor?(limits?: RecoveryLimits): Promise<ClusterMonitor>
+  /** Absent in the simulator, whose time does not depend on the machine. */
+  readonly slowdown?: Slowdown
+  /** The recent crashes that no fault caused. Absent in the simulator, which reports its own. */
+  crashes?(): readonly { readonly actor: string; readonly message: string }[]
   readonly faults: FaultHost
   onEvent(listener: (event: StageEvent) => void): { cancel(): void }
   /** Aborted when the cluster is being stopped: nobody comes back then. Absent: it is not. */
@@ -53,7 +66,7 @@ export interface Stage {
   /** The same over HTTPS; absent where there are no sockets. */
   readonly https?: Transport
   /** The HTTP status of a GET; absent where there are no sockets. */
-  readonly http?: (url: string, timeoutMs: number) => Promise<number>
-  /** The exit code of a program; absent where there are none. */
-  readonly command?: (command: readonly string[], timeoutMs: number) => Promise<number>
+  readonly http?: (url: string, signal: AbortSignal) => Promise<number>
+  /** The exit code of a program. Rejects with code 'InvalidPlan' if it cannot be started. Absent in the simulator. */
+  readonly command?: (command: readonly string[], options: CommandOptions) => Promise<number>
 }

@@ -5,6 +5,7 @@
  *   GET  /actors             ActorInfo[]
  *   POST /actors/NAME/kill   204; 200 {killed: false} when it was not running; 404 when there is no such actor
  *   POST /chaos              carries the plan in the body out: a line of JSON an event, at last the result; ends with its caller
+ *   POST /chaos/cancel/ID    204; ends that run early
  *   POST /chaos/install       204 when the kinds of chaos are served
  *   POST /chaos/heal         the names of the plans and faults that were stopped
  *   POST /journal            see journal-socket.ts
@@ -16,12 +17,12 @@
 
 import { chmod, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { CodedError, messageOf } from '../base/errors.js'
 import type { ActorInfo, Cluster } from '../index.js'
 import type { JoinedNode } from '../join/types.js'
 import { formatHeader, formatRecord } from '../trace/file.js'
+import { cancelChaos, streamChaos } from './chaos-socket.js'
 import { serveControls } from './control-socket.js'
 import { streamJournal } from './journal-socket.js'
 import { receive, receiveText } from './socket-client.js'
@@ -68,6 +69,8 @@ export async function serveCommands(
     if (!control || !('store' in cluster))
       throw new CodedError('InvalidOption', `"${cluster.name}" is a joined node. Run this command on a control-plane host.`)
     if (route === 'POST /chaos') return streamChaos(cluster, request, response)
+    const cancelled = /^POST \/chaos\/cancel\/(.+)$/.exec(route)?.[1]
+    if (cancelled) return void send(204, cancelChaos(cancelled))
     if (route === 'POST /chaos/heal') return void send(200, await cluster.chaos.healAll())
     if (route === 'POST /chaos/install') {
       await cluster.chaos.install()
@@ -101,24 +104,6 @@ export async function serveCommands(
       if (isFile) await rm(path, { force: true })
     },
   }
-}
-
-/** Carries a plan out for as long as somebody listens: when they go, its faults are healed. */
-async function streamChaos(cluster: Cluster, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const gone = new AbortController()
-  response.once('close', () => gone.abort())
-  const body = await text(request)
-  const say = (line: unknown) => void response.write(`${JSON.stringify(line)}\n`)
-  try {
-    const run = cluster.chaos.run(JSON.parse(body), { signal: gone.signal })
-    response.writeHead(200, { 'content-type': 'application/x-ndjson' })
-    for await (const event of run) say({ event })
-    say({ result: await run.result })
-  } catch (error) {
-    if (!response.headersSent) response.writeHead(200, { 'content-type': 'application/x-ndjson' })
-    say({ code: error instanceof CodedError ? error.code : 'Internal', message: messageOf(error) })
-  }
-  response.end()
 }
 
 /** Records and sends as it comes; a reader that leaves ends it. */

@@ -14,7 +14,7 @@ import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
 import { type ClusterChaos, createClusterChaos, createThreadStage } from './chaos.js'
 import { openHealedFile } from './drivers/healed-file.js'
-import { exitCode, httpStatus } from './drivers/probes.js'
+import { httpStatus, runCommand } from './drivers/probes.js'
 import { entryOf } from './entries.js'
 import { Journal } from './journal.js'
 import { LiveNodes } from './node-control.js'
@@ -99,7 +99,8 @@ export async function createActorSystem(config: ActorSystemConfig): Promise<Acto
     transport,
     https,
     http: httpStatus,
-    command: (command, timeoutMs) => exitCode(command, timeoutMs, env),
+    command: (command, control) => runCommand(command, control, env),
+    crashes: () => journal.crashes.list(),
     signal,
   })
   let isClosed = false

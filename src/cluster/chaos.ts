@@ -27,6 +27,7 @@ import type { FaultHost } from '../kernel/host.js'
 import type { SupervisionEvent, Supervisor, TreeNode } from '../kernel/supervision/supervisor.js'
 import type { StoreProtocol } from '../store/protocol.js'
 import { isAlive } from './actor-info.js'
+import { measureSlowdown } from './drivers/slowdown.js'
 import { createEventStream } from './event-stream.js'
 import { createStoreReader } from './store-reader.js'
 
@@ -73,12 +74,13 @@ export interface ThreadStageOptions {
   readonly https: Transport
   readonly http: NonNullable<Stage['http']>
   readonly command: NonNullable<Stage['command']>
+  readonly crashes: NonNullable<Stage['crashes']>
   readonly signal: AbortSignal
 }
 
 export interface ThreadStage extends Stage {
   readonly store: StoreReader
-  monitor(): Promise<ClusterMonitor>
+  readonly monitor: NonNullable<Stage['monitor']>
   /** The supervisors' news are handed in here. */
   supervised(event: SupervisionEvent): void
 }
@@ -90,11 +92,14 @@ export function createThreadStage(options: ThreadStageOptions): ThreadStage {
   const { context, clock, supervisor, faults, transport, https, http, command, signal } = options
   const listeners = new Set<(event: StageEvent) => void>()
   const store = createStoreReader(context, options.replicas)
+  const slowdown = measureSlowdown()
   return {
     name: 'threads',
     nodes: options.nodes,
     store,
-    monitor: () => monitorCluster(store, clock, signal),
+    slowdown,
+    crashes: options.crashes,
+    monitor: (limits) => monitorCluster({ store, clock, signal, slowdown }, limits),
     // A dormant actor has no incarnation.
     responds: async (actor) =>
       supervisor()

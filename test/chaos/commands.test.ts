@@ -32,6 +32,19 @@ t.test('heal works without the API server and outlasts a restart; logs show a cr
   t.match((await following).stdout, /store-1: ended \(crashed.*\n.*\n +at [\s\S]*store-1: running/)
 })
 
+t.test('an interrupted run heals its faults and still writes its reports', { timeout }, async (t) => {
+  const { up, sh } = docExamples(t, 'docs/guides/chaos.md')
+  await up('troupe up --runtime sim --nodes 0')
+  const { stdout } = await sh(`echo "{name: long, duration: 1h, steps: [{fault: {type: pause, actors: scheduler}}]}" >plan.yaml
+    troupe chaos run plan.yaml --junit out.xml 2>progress &
+    until grep -qs 1-pause progress; do sleep 0.2; done
+    kill -TERM $!; wait $! || echo "exit $?"; cat out.xml; troupe chaos heal; troupe down`)
+  t.match(
+    stdout,
+    /^Verdict +aborted\n[\s\S]*whether the cluster recovers[\s\S]*exit 6\n[\s\S]*<failure type="aborted"[\s\S]*No fault was active/m,
+  )
+})
+
 t.test('a directed search accepts a bound volume, whose claim has another uid in each run', { timeout }, async (t) => {
   const { dir, sh } = docExamples(t, 'docs/guides/chaos.md')
   const scenario = `import { resourceType } from 'troupe/sim'

@@ -8,8 +8,8 @@ await (await openImageStore()).import(process.env.ARCHIVE)
 const cluster = await startCluster(t, { runtime: 'oci', nodes: 2, replicas: 1 })
 const { client, chaos } = cluster
 const test = (name, body) => t.test(name, { timeout: 300_000 }, body)
-const serve = `cd /tmp; echo ok >index.html; head -c 100000 /dev/zero >big; touch dnsd.conf lines
-  dnsd -v -c dnsd.conf >queries 2>&1 & nc -ll -p 81 -e sh -c 'cat >>lines' & exec httpd -f`
+const serve = `cd /tmp; echo ok >index.html; head -c 100000 /dev/zero >big; touch lines
+  nc -ll -p 81 -e sh -c 'cat >>lines' & exec httpd -f`
 const busybox = (name, nodeName, script, more = {}) =>
   pod(name, { image: 'busybox', command: ['sh', '-c', script], ...more }, { nodeName, terminationGracePeriodSeconds: 0 })
 const service = nodePortService(
@@ -75,15 +75,16 @@ for (const [name, effect] of Object.entries(effects))
   })
 
 test('a one-way partition stops UDP through a Service in that direction only', async (t) => {
-  const query = (from, name) => sh(from, `timeout 1 nslookup -type=a ${name} ${clusterIP}; true`)
-  const received = () => sh('server', 'grep -c . /tmp/queries').then(Number)
+  const query = (from, name) => sh(from, `timeout 1 nslookup -type=a ${name} ${clusterIP} 2>&1; true`)
+  // Nothing listens on the port, so the kernel counts each query as NoPorts and refuses it.
+  const received = () => sh('server', `awk '/^Udp: [0-9]/ { print $3 }' /proc/net/snmp`).then(Number)
   const partition = (direction) => ({ type: 'pod-partition', ...app('client'), target: app('server'), direction })
   const before = await received()
   await under(partition('to'), () => query('client', 'cut.test'))
   t.equal(await received(), before)
   await under(partition('from'), () =>
     until('a query arrives', async () => {
-      t.notMatch(await query('client', 'open.test'), /NXDOMAIN/)
+      t.notMatch(await query('client', 'open.test'), /refused/)
       return (await received()) > before
     }),
   )

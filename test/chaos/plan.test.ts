@@ -72,7 +72,7 @@ t.test('what is wrong is refused with its place', async (t) => {
     [{ name: 'p', duration: 'soon' }, 'duration is "soon", but must be a duration such as 250ms or 1.5s from 1 to 86400000 ms'],
     [
       { name: 'p', duration: '1s', stpes: [] },
-      'stpes is an unknown field; valid fields: duration, name, probes, seed, settle, stage, steps',
+      'stpes is an unknown field; valid fields: duration, name, probes, seed, settle, stableFor, stage, steps',
     ],
     [step({ type: 'explode' }), `steps[0].fault.type is "explode", but must be one of ${faultTypes.join(', ')}`],
     [step({ type: 'kill' }), 'steps[0].fault.actors is missing'],

@@ -1,7 +1,7 @@
 /** Checks of a cluster's current state that compare what objects report with what exists. */
 import { conditionIs } from '../../api/meta/conditions.js'
 import type { KubeObject } from '../../api/meta/object.js'
-import type { Node, Pod } from '../../api/types/core-v1.js'
+import type { Node, Pod, ReplicationController } from '../../api/types/core-v1.js'
 import { isActive, isReady, isTerminal } from './kubernetes/pods.js'
 import type { Violation } from './violation.js'
 import { describeObject, uidOf, type World } from './world.js'
@@ -24,13 +24,14 @@ export function convergenceProblems(world: World): Violation[] {
   const workloads = Object.entries(statusFields).flatMap(([kind, fields]) =>
     world.all(kind).flatMap((one) => wrongStatus(one, fields, world)),
   )
-  return [...nodes, ...workloads]
+  return [...nodes, ...workloads, ...world.all<ReplicationController & KubeObject>('ReplicationController').flatMap(missingReplicas)]
 }
 
-/** The number of ready pods of each workload, by describeObject(). */
-export function readyPodCounts(world: World): Map<string, number> {
-  const workloads = Object.keys(statusFields).flatMap((kind) => world.all(kind))
-  return new Map(workloads.map((one) => [describeObject(one), podsOf(one, world).filter(isActive).filter(isReady).length]))
+/** The invariant Converges does this for the other kinds. */
+function missingReplicas(controller: ReplicationController & KubeObject): Violation[] {
+  const [wanted, available] = [controller.spec?.replicas ?? 1, controller.status?.availableReplicas ?? 0]
+  if (wanted === available || controller.metadata.deletionTimestamp) return []
+  return [{ invariant: 'Converges', objects: [describeObject(controller)], message: `wants ${wanted}, has ${available} available` }]
 }
 
 function podsOf(workload: KubeObject, world: World): Pod[] {

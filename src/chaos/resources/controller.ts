@@ -226,7 +226,7 @@ class Controller {
       .then(
         (result) => {
           run.result = result
-          const failure = result.verdict.reasons.find((reason) => reason.startsWith('Cannot inject'))
+          const failure = [...result.verdict.reasons, ...(result.notChecked ?? [])].find((reason) => reason.startsWith('Cannot inject'))
           if (failure && object.kind !== 'ChaosPlan') run.problem = failure
           if (failure) events.event(object, 'Warning', 'Failed', failure)
           else if (!isPaused(object)) events.event(object, 'Normal', 'Recovered', 'All faults are healed')

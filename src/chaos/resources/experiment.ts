@@ -44,6 +44,9 @@ export interface ChaosStatus {
     outcome: string
     within: string
     reasons: string[]
+    warnings: string[]
+    worse: string[]
+    notChecked: string[]
     lost: number
     acknowledged: number
     deaths: number
@@ -149,11 +152,21 @@ export class Progress {
   }
 }
 
-function verdictOf({ verdict, workload, recoveries }: ChaosResult): NonNullable<ChaosStatus['verdict']> {
+function verdictOf({
+  verdict,
+  workload,
+  recoveries,
+  warnings = [],
+  worse = [],
+  notChecked = [],
+}: ChaosResult): NonNullable<ChaosStatus['verdict']> {
   return {
     outcome: verdict.outcome,
     within: verdict.within,
     reasons: [...verdict.reasons],
+    warnings: [...warnings],
+    worse: [...worse],
+    notChecked: [...notChecked],
     lost: workload?.lost.length ?? 0,
     acknowledged: workload?.acknowledged ?? 0,
     deaths: recoveries.length,

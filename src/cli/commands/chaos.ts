@@ -5,17 +5,18 @@ import { dirname, extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { catalogue, faultTypes } from '../../chaos/catalogue.js'
-import { formatDuration } from '../../chaos/duration.js'
 import { reportJunit } from '../../chaos/junit.js'
 import { parsePlan, parsePlanText } from '../../chaos/parse-plan.js'
 import { formatPlan, type Plan, summarize } from '../../chaos/plan.js'
 import { inPlanFile } from '../../chaos/plan-reader.js'
 import { describeFault } from '../../chaos/random-plan.js'
 import { reportHtml } from '../../chaos/report.js'
+import { reportText } from '../../chaos/report-text.js'
 import type { ChaosEvent, ChaosResult, Verdict } from '../../chaos/result.js'
 import type { FaultKind } from '../../chaos/vocabulary.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
 import { type Cluster, createCluster } from '../../index.js'
+import type { ChaosLine } from '../chaos-socket.js'
 import { sendCommand, streamCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
@@ -40,7 +41,7 @@ export async function run(options: ChaosOptions, path: string): Promise<number> 
   if (options.report) await writeFile(options.report, reportHtml(result)).catch(unwritable(options.report))
   if (options.junit) await writeFile(options.junit, reportJunit(result)).catch(unwritable(options.junit))
   if (options.json) print(result, true, String)
-  else process.stdout.write(`${summaryOf(result, options.report)}\n`)
+  else process.stdout.write(`${reportText(result, options.report)}\n`)
   return exitCodeOfVerdict(result.verdict)
 }
 
@@ -139,7 +140,15 @@ async function onFreshCluster({ nodes }: ChaosOptions, plan: Plan): Promise<Chao
 async function onRunningCluster({ name }: ChaosOptions, plan: Plan): Promise<ChaosResult> {
   const registration = await registrationOf(name, 'use --ephemeral to start a temporary cluster')
   let result: ChaosResult | undefined
-  for await (const line of streamCommand<ChaosLine>(registration.socket, '/chaos', plan, interruption())) {
+  let run: string | undefined
+  const [interrupt, disconnect] = [interruption(), new AbortController()]
+  // A cancelled run still sends its result. Until its id is known, only disconnecting can end it.
+  interrupt.addEventListener('abort', () => {
+    if (run) sendCommand(registration.socket, 'POST', `/chaos/cancel/${run}`).catch(() => disconnect.abort())
+    else disconnect.abort()
+  })
+  for await (const line of streamCommand<ChaosLine>(registration.socket, '/chaos', plan, disconnect.signal)) {
+    if ('run' in line) run = line.run
     if ('event' in line) tell(line.event)
     else if ('result' in line) result = line.result
     else throw new CodedError(line.code, line.message)
@@ -150,12 +159,6 @@ async function onRunningCluster({ name }: ChaosOptions, plan: Plan): Promise<Cha
 function lost(name: string): never {
   throw new CodedError('NotRunning', `Cluster "${name}" stopped before the plan finished`)
 }
-
-/** What the cluster's process says of a plan, a line each. */
-export type ChaosLine =
-  | { readonly event: ChaosEvent }
-  | { readonly result: ChaosResult }
-  | { readonly code: string; readonly message: string }
 
 /** Aborted at the first Ctrl-C: faults are healed before the command ends. The second one does not wait. */
 function interruption(): AbortSignal {
@@ -193,28 +196,6 @@ function wordsOf(event: ChaosEvent): string | undefined {
     case 'acted':
       return undefined
   }
-}
-
-function summaryOf(
-  { plan, verdict, workload, recoveries, lengthMs, warnings = [], preexisting = [] }: ChaosResult,
-  report: string | undefined,
-): string {
-  const times = recoveries.flatMap(({ ms }) => (ms === undefined ? [] : [ms]))
-  return [
-    `Plan        ${plan.name}, ${formatDuration(lengthMs)}, seed ${plan.seed}`,
-    `Verdict     ${verdict.outcome}${verdict.within === 'unsafe' ? ' (the plan contains unsafe faults)' : ''}`,
-    ...verdict.reasons.map((reason) => `            ${reason}`),
-    ...warnings.map((warning) => `Warning     ${warning}`),
-    ...preexisting.map((problem) => `Preexisting ${problem}`),
-    ...(workload
-      ? [
-          `Writes      ${workload.acknowledged} acknowledged, ${workload.refused} refused, ${workload.unknown} with an unknown outcome; ${workload.lost.length} lost`,
-          `Longest gap ${formatDuration(workload.longestGapMs)}`,
-        ]
-      : []),
-    ...(times.length > 0 ? [`Recoveries  ${recoveries.length}, longest ${formatDuration(Math.max(...times))}`] : []),
-    ...(report ? [`Report      ${report}`] : []),
-  ].join('\n')
 }
 
 function exitCodeOfVerdict({ outcome }: Verdict): number {

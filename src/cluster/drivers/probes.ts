@@ -1,19 +1,52 @@
 /** What probes of a chaos plan need of the machine: a GET and a program. */
 import { spawn } from 'node:child_process'
-import { messageOf } from '../../base/errors.js'
+import type { Socket } from 'node:net'
+import { CodedError, messageOf } from '../../base/errors.js'
+import type { CommandOptions } from '../../chaos/stage.js'
 
-/** The status of a GET; rejects when there is no answer in time. */
-export async function httpStatus(url: string, timeoutMs: number): Promise<number> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs), redirect: 'manual' })
+export async function httpStatus(url: string, signal: AbortSignal): Promise<number> {
+  const response = await fetch(url, { signal, redirect: 'manual' }).catch((error: Error) => {
+    throw new Error(`Cannot get ${url}: ${messageOf(error.cause ?? error)}`)
+  })
   await response.body?.cancel()
   return response.status
 }
 
-/** A program's exit code, 128 and more when a signal ended it; what it prints is thrown away. */
-export function exitCode([program = '', ...args]: readonly string[], timeoutMs: number, env: NodeJS.ProcessEnv): Promise<number> {
+/** A process that the program left in the background can keep its output open. */
+const drainMs = 200
+
+/** Implements Stage.command. The program gets its own process group, so that the signal also ends its children. */
+export function runCommand(
+  [program = '', ...args]: readonly string[],
+  { signal, onOutput }: CommandOptions,
+  env: NodeJS.ProcessEnv,
+): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { stdio: 'ignore', timeout: timeoutMs, env })
-    child.once('error', (error) => reject(new Error(`Cannot run "${program}": ${messageOf(error)}`)))
-    child.once('exit', (code) => resolve(code ?? 128))
+    const hasGroups = process.platform !== 'win32'
+    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env, detached: hasGroups })
+    const kill = (): void => {
+      try {
+        if (child.pid) process.kill(hasGroups ? -child.pid : child.pid, 'SIGKILL')
+      } catch {
+        // It has just exited.
+      }
+    }
+    signal.addEventListener('abort', kill, { once: true })
+    const streams = [child.stdout, child.stderr] as (Socket | undefined)[]
+    for (const stream of streams) stream?.setEncoding('utf8').on('data', onOutput)
+    child.once('error', (error) =>
+      reject(new CodedError('InvalidPlan', `Cannot run "${program}" in ${process.cwd()}: ${messageOf(error)}`)),
+    )
+    child.once('exit', (code) => {
+      signal.removeEventListener('abort', kill)
+      const finish = (): void => {
+        clearTimeout(timer)
+        for (const stream of streams) if (!stream?.destroyed) stream?.unref()
+        resolve(code ?? 128)
+      }
+      // After the timer, the event loop reads what is already in the pipes.
+      const timer = setTimeout(() => setImmediate(finish), drainMs)
+      child.once('close', finish)
+    })
   })
 }

@@ -86,8 +86,12 @@ class Run {
   }
 }
 
-function shortResult({ verdict, probes, workload, warnings = [], preexisting = [] }: ChaosResult): RunDetails['result'] {
-  const notes = [...warnings, ...preexisting.map((problem) => `Already broken before the plan: ${problem}`)]
+function shortResult({ verdict, probes, workload, warnings = [], preexisting = [], worse = [] }: ChaosResult): RunDetails['result'] {
+  const notes = [
+    ...worse.map((line) => `Ended worse: ${line}`),
+    ...warnings,
+    ...preexisting.map((problem) => `Already broken before the plan: ${problem}`),
+  ]
   return { verdict, probes, notes, lost: workload?.lost.length, longestGapMs: workload?.longestGapMs }
 }
 

@@ -65,7 +65,8 @@ export function servePodFaults(
     return !signal.aborted
   }
 
-  const check = ({ effect }: FaultRequests['check']) => checkSupport(effect, { hasCgroups, hasDns: Boolean(config.dns) }).then(() => true)
+  const check = ({ effect }: FaultRequests['check']) =>
+    checkSupport(effect, { hasCgroups, hasDns: Boolean(config.dns), namespace: network.routerNamespace }).then(() => true)
 
   network.handle({ fault, heal, check })
 }

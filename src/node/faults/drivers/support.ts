@@ -9,24 +9,26 @@ import { isPlainLoss, qdiscArguments } from './traffic.js'
 export interface Machine {
   readonly hasCgroups: boolean
   readonly hasDns: boolean
+  /** Any network namespace of the cluster's. */
+  readonly namespace: string
 }
 
 export const noCgroups = 'containers have no cgroups, because this user cannot create cgroups on this machine'
 export const noDns = 'the cluster has no DNS server'
 
 /** The trials run in an empty network namespace, which ends with the command. */
-const [ownNamespace, inScratch] = ['/proc/self/ns/net', ['unshare', '--net']] as const
+const inScratch = ['unshare', '--net']
 
 /** Rejects with the cause. */
-export async function checkSupport(effect: PodEffect, { hasCgroups, hasDns }: Machine): Promise<void> {
+export async function checkSupport(effect: PodEffect, { hasCgroups, hasDns, namespace }: Machine): Promise<void> {
   if (effect.type === 'stress' && !hasCgroups) throw new Error(noCgroups)
   if (effect.type === 'dns' && !hasDns) throw new Error(noDns)
   if (effect.type === 'partition' || effect.type === 'traffic') await resolvePeers(effect.peers)
   if (effect.type === 'traffic' && !isPlainLoss(effect))
-    await tc(ownNamespace, [addRoot('lo'), ...addClass('lo', '1:1', qdiscArguments(effect))], inScratch)
+    await tc(namespace, [addRoot('lo'), ...addClass('lo', '1:1', qdiscArguments(effect))], inScratch)
   if (effect.type !== 'dns' && effect.type !== 'http') return
   const redirect = 'add table t; add chain t c { type nat hook output priority 0; }; add rule t c tcp dport 1 redirect to :2'
-  await runIn(ownNamespace, [...inScratch, 'nft', redirect]).catch((error: unknown) => {
+  await runIn(namespace, [...inScratch, 'nft', redirect]).catch((error: unknown) => {
     throw new Error(`nftables cannot redirect connections (try "sudo modprobe nft_redir"): ${messageOf(error)}`)
   })
 }

@@ -98,6 +98,10 @@ export class PodNetwork {
     return [...this.#pods.values()].map(({ config }) => config).filter((config) => config.node === node && !config.hostNetwork)
   }
 
+  get routerNamespace(): string {
+    return this.#router.namespace
+  }
+
   nodes(): NodeNetwork[] {
     return [...this.#nodes.values()]
   }

@@ -1,0 +1,8 @@
+/** What a run has found so far. */
+export class Findings {
+  /** Each one fails the run. */
+  readonly failures: string[] = []
+  /** What could not be injected or observed. Without a failure, each one makes the run inconclusive. */
+  readonly doubts: string[] = []
+  readonly warnings: string[] = []
+}
