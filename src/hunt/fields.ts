@@ -20,8 +20,20 @@ const ignoredKinds = new Set([
 ])
 const bookkeeping =
   /^(apiVersion|kind|metadata\.(name|namespace|generateName|uid|creationTimestamp|managedFields))$|(resourceVersion|\.generation)$/i
-/** Go operators often build these from a map. Its order is random, but so biased that the fault-free runs often agree. */
-const unorderedLists = /\.(ports|env|volumes|volumeMounts)$/
+/** Go operators often build these from a map, so their order is compared apart from their items, as the field `orderKey`. */
+const namedLists = /\.(ports|env|volumes|volumeMounts)$/
+export const orderKey = '<order>'
+/** Hashes of a pod template, which is compared itself. */
+const templateHashes = ['metadata.labels.pod-template-hash', 'metadata.labels.controller-revision-hash', 'status.*Revision']
+/** The default mask also hides these, but an operator can get them wrong. What Kubernetes generates in them is replaced instead. */
+const chosenPaths = /^(data\.ca\.crt|spec\.clusterIP|status\.conditions|.*(volumes|volumeMounts)\.\*\.name)$/
+const assignedPaths = [...defaultMask.paths.filter((path) => !chosenPaths.test(path)), ...templateHashes]
+const maskByKind: Readonly<Record<string, readonly string[]>> = {
+  // It depends on the time of day.
+  CronJob: ['status'],
+  // It fails as soon as a rollout is slow.
+  Deployment: ['status.conditions.Progressing'],
+}
 
 /** With `exact`, uids, times and whole conditions are kept. That suits comparing versions of an object within one run. */
 export function createFieldReader(ignore: readonly string[], { exact = false } = {}): FieldReader {
@@ -31,12 +43,16 @@ export function createFieldReader(ignore: readonly string[], { exact = false } =
     const paths = rules.filter(([kind = '']) => matchesGlob(kind, object.kind)).map(([, path = '*']) => path)
     if (paths.includes('*') || isDerived(object)) return undefined
     // The default mask describes what Kubernetes assigns. In a custom resource, the same paths are the operator's work.
-    return flatten(object, object.apiVersion.includes('.') ? paths : [...paths, ...defaultMask.paths], exact)
+    return flatten(object, object.apiVersion.includes('.') ? paths : [...paths, ...maskOf(object, exact)], exact)
   }
   return (object) => {
     if (!cache.has(object)) cache.set(object, read(object))
     return cache.get(object)
   }
+}
+
+function maskOf({ kind }: KubeObject, exact: boolean): readonly string[] {
+  return exact ? defaultMask.paths : [...assignedPaths, ...(maskByKind[kind] ?? [])]
 }
 
 /** Older versions of client-go keep the lock in an annotation of a ConfigMap or Endpoints. */
@@ -53,9 +69,22 @@ function isDerived(object: KubeObject): boolean {
     isLeaderLock(object) ||
     ignoredKinds.has(groupKindOf(object)) ||
     (object.kind === 'ReplicaSet' && ownerReferences?.[0]?.kind === 'Deployment') ||
+    isScheduled(object) ||
     labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller' ||
     labels?.['endpointslice.kubernetes.io/managed-by']?.endsWith('.k8s.io') === true
   )
+}
+
+/** A CronJob's Job, or a pod of one. Its name ends in the minute for which it was scheduled, and only some runs include that minute. */
+function isScheduled({ kind, metadata }: KubeObject): boolean {
+  const [owner] = metadata.ownerReferences ?? []
+  if (kind === 'Job') return owner?.kind === 'CronJob' && /-\d{8}$/.test(metadata.name)
+  return kind === 'Pod' && owner?.kind === 'Job' && /-\d{8}$/.test(owner.name)
+}
+
+function stableValue(value: unknown, path: string): unknown {
+  if (path === 'spec.clusterIP' && value !== 'None') return '<address>'
+  return typeof value === 'string' ? withoutGenerated(value.replace(/kube-api-access-\w{5}/, 'kube-api-access-*')) : value
 }
 
 function flatten(object: KubeObject, ignored: readonly string[], exact: boolean): Fields {
@@ -66,7 +95,7 @@ function flatten(object: KubeObject, ignored: readonly string[], exact: boolean)
       for (const [key, item] of exact ? Object.entries(value) : entriesOf(value, path)) visit(item, path ? `${path}.${key}` : key)
     else if (exact) fields.set(path, JSON.stringify(value))
     else if (path.endsWith('.observedGeneration')) fields.set(path, value === object.metadata.generation ? '"<current>"' : '"<outdated>"')
-    else fields.set(path, JSON.stringify(withoutGenerated(value)))
+    else fields.set(path, JSON.stringify(stableValue(value, path)))
   }
   visit(object, '')
   return fields
@@ -76,7 +105,17 @@ function flatten(object: KubeObject, ignored: readonly string[], exact: boolean)
 function entriesOf(value: object, path: string): [string, unknown][] {
   if (!Array.isArray(value)) return Object.entries(value)
   if (path === 'metadata.finalizers') return Object.entries(value.toSorted())
-  if (unorderedLists.test(path)) return Object.entries(value.toSorted((a, b) => String(a?.name).localeCompare(String(b?.name))))
+  if (namedLists.test(path)) return namedEntries(value)
   const isConditions = path.endsWith('.conditions') && value.every((item) => isRecord(item) && 'type' in item && 'status' in item)
   return isConditions ? value.map(({ type, status }) => [type, status]) : Object.entries(value)
+}
+
+function namedEntries(list: readonly unknown[]): [string, unknown][] {
+  const named = list.map((item) => {
+    const { name, containerPort, port = containerPort } = isRecord(item) ? item : { name: item }
+    return { name: String(name ?? port), item }
+  })
+  const sorted = named.toSorted((a, b) => a.name.localeCompare(b.name))
+  const order: [string, unknown][] = list.length > 1 ? [[orderKey, named.map(({ name }) => name).join(', ')]] : []
+  return [...Object.entries(sorted.map(({ item }) => item)), ...order]
 }

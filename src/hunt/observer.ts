@@ -70,16 +70,17 @@ export class Observer {
     return revision
   }
 
-  /** Gives the request's object a new resourceVersion and changes nothing else. */
-  async touch(request: ClientRequest): Promise<void> {
+  /** Gives the request's object a new resourceVersion and changes nothing else. False if there is no such object. */
+  async touch(request: ClientRequest): Promise<boolean> {
     const key = [...this.#objects.values()].find((event) => concerns(request, event))?.key
     const [item] = key ? (await this.#store.range({ key })).items : []
-    if (!item) return
+    if (!item) return false
     await this.#store.txn({
       compare: [{ key: item.key, target: 'modRevision', is: '=', value: item.modRevision }],
       success: [{ type: 'put', key: item.key, value: item.value }],
       failure: [],
     })
+    return true
   }
 }
 

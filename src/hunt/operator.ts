@@ -124,6 +124,10 @@ export class Operator {
     return [...this.#open].some(({ isStream }) => !isStream) || this.#process?.isRunnable() === true
   }
 
+  isStarved(): boolean {
+    return this.#process?.isStarved() === true
+  }
+
   #killProcess(): void {
     this.#process?.kill()
     this.#process = undefined

@@ -23,7 +23,9 @@ const deletions = ({ deleted }: State, id: string): number => deleted.filter((ob
 
 export class Oracle {
   /** 'Kind namespace/name' or 'Kind namespace/name: path'. */
-  readonly varying = new Set<string>()
+  readonly varying: Set<string>
+  /** 'STAGE Kind namespace/name', where the runs had different numbers of objects. */
+  readonly #varyingCounts = new Set<string>()
   readonly #read: FieldReader
   readonly #runs: readonly (readonly State[])[]
   readonly #stableNames = new Set<string>()
@@ -32,8 +34,9 @@ export class Oracle {
   /** By stage, then by run. */
   readonly #samples: Map<string, Group>[][]
 
-  /** Each run has one state per stage. */
-  constructor(runs: readonly (readonly State[])[], read: FieldReader) {
+  /** Each run has one state per stage. `varying` is what is known to vary although these runs may agree on it. */
+  constructor(runs: readonly (readonly State[])[], read: FieldReader, varying: Iterable<string> = []) {
+    this.varying = new Set(varying)
     this.#read = read
     this.#runs = runs
     const seen = runs.map((states) => new Map(states.flatMap(({ objects }) => objects.map((object) => [describeObject(object), object]))))
@@ -41,9 +44,10 @@ export class Oracle {
       if (seen.every((run) => run.has(id))) this.#stableNames.add(id)
       else if (!object.metadata.generateName) this.#randomNames.add(withName(object, '*'))
     this.#samples = (runs[0] ?? []).map((_, stage) => runs.map((states) => this.#group(states[stage]?.objects ?? [])))
-    for (const samples of this.#samples)
+    for (const [stage, samples] of this.#samples.entries())
       for (const id of keysOf(samples))
         this.#learn(
+          stage,
           id,
           samples.map((sample) => sample.get(id) ?? absent),
         )
@@ -58,8 +62,9 @@ export class Oracle {
         const found = actual.get(id) ?? absent
         const expected = samples.map((sample) => sample.get(id) ?? absent)
         const alike = expected.filter(({ count }) => count === found.count)
-        if (alike.length === 0) return this.varying.has(id) && found.count > 0 ? [] : [countDifference(id, expected[0] ?? absent, found)]
-        const fields = this.varying.has(id)
+        const isCountVarying = this.#varyingCounts.has(`${stage} ${id}`)
+        if (alike.length === 0) return isCountVarying && found.count > 0 ? [] : [countDifference(id, expected[0] ?? absent, found)]
+        const fields = isCountVarying
           ? []
           : this.#changedFields(
               id,
@@ -74,8 +79,18 @@ export class Oracle {
       })
   }
 
-  #learn(id: string, groups: readonly Group[]): void {
-    if (new Set(groups.map(({ count }) => count)).size > 1) return void this.varying.add(id)
+  /** The kinds of the objects that changed during the workload, which are what the comparison is about. */
+  kinds(): string[] {
+    const [first, ...later] = this.#samples.map(([sample]) => sample ?? new Map<string, Group>())
+    const changed = later.flatMap((sample) => [...sample].filter(([id, group]) => !isSameGroup(group, first?.get(id))))
+    return [...new Set(changed.map(([id]) => id.replace(/ .*/, '')))].sort()
+  }
+
+  #learn(stage: number, id: string, groups: readonly Group[]): void {
+    if (new Set(groups.map(({ count }) => count)).size > 1) {
+      this.#varyingCounts.add(`${stage} ${id}`)
+      return void this.varying.add(id)
+    }
     const samples = groups.map(({ fields }) => fields)
     if (new Set(samples).size === 1) return
     for (const path of keysOf(samples)) {
@@ -99,22 +114,31 @@ export class Oracle {
 
   #group(objects: readonly KubeObject[]): Map<string, Group> {
     const members = new Map<string, Fields[]>()
+    const byUid = new Map(objects.map((object) => [object.metadata.uid, object]))
     for (const object of objects) {
       const fields = this.#read(object)
       if (!fields) continue
-      const id = this.#identify(object)
+      const id = this.#identify(object, byUid)
       members.set(id, [...(members.get(id) ?? []), fields])
     }
     return new Map([...members].map(([id, all]) => [id, { count: all.length, fields: merge(all) }]))
   }
 
-  /** A generateName can itself contain a hash or a generated name, so it is not part of the identity. */
-  #identify(object: KubeObject): string {
+  /** A generateName can itself contain a hash or a generated name, so it is not part of the identity. Pods go by their workload. */
+  #identify(object: KubeObject, byUid: ReadonlyMap<string | undefined, KubeObject>): string {
     const id = describeObject(object)
     if (this.#stableNames.has(id)) return id
+    const ownerOf = (one: KubeObject | undefined) => one?.metadata.ownerReferences?.map(({ uid }) => byUid.get(uid))[0]
+    const owner = object.kind === 'Pod' && object.metadata.generateName ? ownerOf(object) : undefined
+    const workload = owner?.kind === 'ReplicaSet' ? (ownerOf(owner) ?? owner) : owner
+    if (workload && this.#stableNames.has(describeObject(workload))) return withName(object, `${workload.metadata.name}-*`)
     const anonymous = withName(object, '*')
     return object.metadata.generateName || this.#randomNames.has(anonymous) ? anonymous : id
   }
+}
+
+function isSameGroup({ count, fields }: Group, other: Group = absent): boolean {
+  return count === other.count && keysOf([fields, other.fields]).every((path) => fields.get(path) === other.fields.get(path))
 }
 
 /** Replaces the first key that not all runs have with `*`. */

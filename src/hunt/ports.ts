@@ -43,4 +43,6 @@ export interface RunningProcess {
   kill(): void
   /** Whether it is computing or waiting for a CPU. Always false without Linux's /proc. */
   isRunnable(): boolean
+  /** Whether it has waited for a CPU for longer than it has run. Always false without Linux's /proc. */
+  isStarved(): boolean
 }

@@ -51,13 +51,13 @@ function coverage(points: readonly PointResult[]): string {
 }
 
 export function htmlReport(result: HuntResult): string {
-  const { verdict, command, notes, points, findings, varying } = result
+  const { verdict, command, checked = [], notes, points, findings, varying } = result
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <title>Troupe hunt: ${verdict}</title><style>${style}${ownStyle}</style></head><body><main>
 <h1>Troupe hunt</h1><p class="meta"><code>${text(command.join(' '))}</code></p>
 <p><span class="verdict ${verdict}">${verdict}</span> ${text(summary(result))}</p>
-${notes.map((note) => `<p>${text(note)}</p>`).join('')}${coverage(points)}
+${[...checked, ...notes].map((note) => `<p>${text(note)}</p>`).join('')}${coverage(points)}
 ${findings.map(findingHtml).join('\n')}
 <h2>All points</h2>${rowsTable(['Result', 'Point'], points.map(pointRow))}
 ${folded('Values that vary without faults and were not compared', varying)}

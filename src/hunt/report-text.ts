@@ -50,12 +50,15 @@ function findingLines({ description, differences, failures, timeline }: Finding,
 }
 
 export function textReport(result: HuntResult): string {
-  const doubtful = result.points.filter(({ symptoms }) => symptoms)
+  const doubtful = result.points.filter(({ outcome }) => outcome === 'unconfirmed' || outcome === 'not-reached')
   return [
     ...result.findings.flatMap(findingLines),
     ...limited(
-      doubtful.map(({ outcome, description, symptoms }) => `${outcome}: ${description}: ${shortened(symptoms?.join('; ') ?? '')}`),
+      doubtful.map(
+        ({ outcome, description, symptoms }) => `${outcome}: ${description}${symptoms ? `: ${shortened(symptoms.join('; '))}` : ''}`,
+      ),
     ),
+    ...(result.checked ?? []),
     ...result.notes,
     `${result.verdict}: ${summary(result)}`,
   ].join('\n')

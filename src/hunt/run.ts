@@ -5,11 +5,14 @@ import { joinBytes } from '../base/bytes.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, codeOf, messageOf } from '../base/errors.js'
 import type { RequestSelector } from '../chaos/faults/api.js'
+import type { Invariant } from '../chaos/invariants/invariant.js'
+import { kubernetesInvariants } from '../chaos/invariants/kubernetes/catalogue.js'
 import { createMonitor } from '../chaos/invariants/monitor.js'
 import type { Plan } from '../chaos/plan.js'
 import { createInjector, type Injector, type RunControl } from './injectors.js'
 import { concerns } from './observer.js'
 import { type OperatorListener, operatorName } from './operator.js'
+import type { Settings } from './options.js'
 import type { Oracle, State } from './oracle.js'
 import type { Change, Write } from './points.js'
 import { type ClientRequest, objectId, stableId } from './requests.js'
@@ -36,12 +39,15 @@ export interface RunOptions {
     readonly recoveryMs: number
     /** The longest time that a step took without faults. */
     readonly stepMs: number
+    /** Idle time for which the end state is watched beyond `settleMs`. */
+    readonly watchMs: number
   }
 }
 
 /** With a fault, these errors are symptoms. Without one, they end the hunt. */
-const symptomCodes = ['WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed']
+export const symptomCodes = ['WorkloadFailed', 'OperatorFailed', 'NotSettled', 'PlanFailed']
 const exitsMax = 5
+const overloadAdvice = 'The machine was overloaded, so a time limit may be the cause. Raise --timeout, or use a quieter machine.'
 const timelineEntriesMax = 2_000
 
 export class Run implements RunControl, OperatorListener {
@@ -52,22 +58,33 @@ export class Run implements RunControl, OperatorListener {
   readonly states: State[] = []
   readonly timeline: TimelineEntry[] = []
   readonly failures: Failure[] = []
-  differences: Difference[] = []
   output: readonly string[] = []
-  /** What `differences` was computed from. */
+  /** The last state that was compared. */
   compared: (Moment & { readonly state: State }) | undefined
   longestPauseMs = 0
   longestStepMs = 0
   /** The number of store events before the fault acted; undefined if it has not. */
   faultOffset: number | undefined
+  /** Whether it reached its last check, or stopped at a wrong state or a failure. */
+  isComplete = false
+  /** Set if it failed in a way that a slow machine can cause, and the machine was slow. */
+  doubt: string | undefined
+  exits = 0
   readonly #options: RunOptions
   readonly #injector: Injector
   readonly #ended = new AbortController()
   readonly #faults = new Set<string>()
   readonly #tracked: Promise<unknown>[] = []
+  #isWrong = false
+  #watchMs = 0
   #began = 0
   #changedAt = 0
-  #exits = 0
+  /** The exits that count towards a crash loop. */
+  #loopExits = 0
+  /** The later of the operator's start and the fault. */
+  #lifeBegan = 0
+  /** How long the operator lived before it last exited, until its successor has outlived that. */
+  #lifeToBeatMs: number | undefined
   #isRecovering = false
 
   constructor(testbed: Testbed, options: RunOptions) {
@@ -104,7 +121,9 @@ export class Run implements RunControl, OperatorListener {
   #fail(error: unknown): void {
     const check = codeOf(error) ?? ''
     if (!symptomCodes.includes(check)) throw error
-    if (!this.#options.test) throw referenceRunError(this.testbed, check, messageOf(error))
+    const { isTimeout = false } = ((error as CodedError).details ?? {}) as { isTimeout?: boolean }
+    if (isTimeout && this.testbed.operator.isStarved()) this.doubt = overloadAdvice
+    if (!this.#options.test) throw referenceRunError(this.testbed, check, [messageOf(error), this.doubt ?? []].flat().join('\n'))
     this.failures.push({ check, message: messageOf(error) })
     if ('steps' in this.testbed.workload) this.#recordDifferences()
   }
@@ -123,10 +142,14 @@ export class Run implements RunControl, OperatorListener {
         else this.#record('workload', step.description)
         await this.#runStep(step)
       }
+    // The expected state can be a passing one, so the end is judged only when the operator is idle.
+    this.#isRecovering = true
     if (!(await this.#checkState()) || !this.#options.test) return
     await this.#injector.afterWorkload?.()
     this.states.pop()
+    this.#watchMs = this.#options.test.watchMs
     await this.#checkState()
+    this.isComplete = true
   }
 
   /** A command need not make the same writes in every run, so the states between them are not compared. */
@@ -148,16 +171,19 @@ export class Run implements RunControl, OperatorListener {
     const { cluster, clock, settings } = this.testbed
     const { test, settleMs } = this.#options
     const began = clock.monotonic()
+    const options = { ...step.options, timeoutMs: step.options?.timeoutMs ?? settings.timeoutMs }
     const over = new AbortController()
     const signal = AbortSignal.any([this.signal, over.signal])
     if (test && 'point' in test.plan)
       this.track(untilIdle(this.testbed, () => test.recoveryMs + test.stepMs + 2 * settleMs, signal).then(() => over.abort()))
     try {
-      await step.run(cluster, { timeoutMs: settings.timeoutMs, ...step.options, signal })
+      await step.run(cluster, { ...options, signal })
       this.longestStepMs = Math.max(this.longestStepMs, clock.monotonic() - began)
     } catch (error) {
-      const problem = over.signal.aborted ? 'is still waiting, and the operator is idle' : `failed: ${messageOf(error)}`
-      throw new CodedError('WorkloadFailed', `Step "${step.description}" ${problem}`)
+      const isIdle = over.signal.aborted
+      const problem = isIdle ? 'is still waiting, and the operator is idle' : `failed: ${messageOf(error)}`
+      const isTimeout = !isIdle && clock.monotonic() - began >= 0.99 * options.timeoutMs
+      throw new CodedError('WorkloadFailed', `Step "${step.description}" ${problem}`, { details: { isTimeout } })
     } finally {
       over.abort()
     }
@@ -173,10 +199,11 @@ export class Run implements RunControl, OperatorListener {
     this.longestPauseMs = Math.max(this.longestPauseMs, await untilIdle(this.testbed, () => this.#idleMsNeeded(), this.signal))
     if (!wasActive) {
       this.#isRecovering = false
+      this.#lifeToBeatMs = undefined
       this.#recordDifferences()
     }
     this.states.push(this.#state())
-    return this.differences.length === 0
+    return !this.#isWrong
   }
 
   /** This is what makes a point cheap: a run moves on as soon as it has the expected state, except around its fault. */
@@ -184,15 +211,16 @@ export class Run implements RunControl, OperatorListener {
     const { test, settleMs } = this.#options
     if (!test) return settleMs
     if (this.#injector.isActive?.()) return this.testbed.settings.settleMs / 2
-    if (this.#compare().length > 0) return settleMs + test.recoveryMs
+    const survivalMs = this.#lifeToBeatMs === undefined ? 0 : settleMs + 1.5 * this.#lifeToBeatMs
+    if (this.#compare().length > 0) return Math.max(survivalMs, settleMs + test.recoveryMs)
     const point = 'point' in test.plan ? test.plan.point : undefined
     const isFaultDue = point && 'request' in point && point.change === this.changes.length && this.faultOffset === undefined
-    return this.#isRecovering || isFaultDue ? settleMs : 0
+    return Math.max(survivalMs, this.#watchMs, this.#isRecovering || isFaultDue ? settleMs : 0)
   }
 
   #recordDifferences(): void {
     this.compared = { stage: this.states.length, afterMs: this.testbed.clock.monotonic() - this.#changedAt, state: this.#state() }
-    this.differences = this.#compare()
+    this.#isWrong = this.#compare().length > 0
   }
 
   #compare(): Difference[] {
@@ -210,7 +238,7 @@ export class Run implements RunControl, OperatorListener {
   }
 
   #checkInvariants(initial: readonly KubeObject[]): void {
-    const monitor = createMonitor()
+    const monitor = createMonitor({ invariants: invariantsOf(this.testbed.settings) })
     const inOrder = initial.toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
     for (const object of inOrder) monitor.observe({ type: 'ADDED', object, timeMs: this.#began, isInitial: true })
     // Hunt itself releases the leases of a killed operator.
@@ -240,11 +268,12 @@ export class Run implements RunControl, OperatorListener {
     const object = event ? objectId(event.object.metadata) : request.object
     if (event && read(event.object)) this.writes.push({ change, request, object: stableId(event.object) })
     if ((event && read(event.object)) || status >= 300) this.#record('operator', `${request.label}${object && ` ${object}`}: ${status}`)
-    await this.#injector.afterWrite?.(request, status)
+    await this.#injector.afterWrite?.(request)
     return frames
   }
 
   onStart(): void {
+    this.#lifeBegan = this.testbed.clock.monotonic()
     this.#record('operator', 'Process started')
   }
 
@@ -252,13 +281,16 @@ export class Run implements RunControl, OperatorListener {
   onExit(message: string): void {
     this.#record('operator', `Process ${message}`)
     if (!this.#options.test) this.#ended.abort(new CodedError('OperatorFailed', `The operator ${message} in a run without faults`))
-    else if (++this.#exits >= exitsMax)
-      this.#ended.abort(new CodedError('OperatorFailed', `The operator is in a crash loop: it ${message}`))
+    this.exits++
+    if (this.#injector.isActive?.()) return
+    this.#lifeToBeatMs = this.testbed.clock.monotonic() - this.#lifeBegan
+    if (++this.#loopExits >= exitsMax) this.#ended.abort(new CodedError('OperatorFailed', `The operator is in a crash loop: it ${message}`))
   }
 
   acted(message: string): void {
     this.faultOffset ??= this.testbed.observer.events.length
     this.#isRecovering = true
+    this.#lifeBegan = this.testbed.clock.monotonic()
     this.#record('fault', message)
   }
 
@@ -275,6 +307,8 @@ export class Run implements RunControl, OperatorListener {
     this.#tracked.push(Promise.allSettled([work]))
   }
 }
+
+export const invariantsOf = ({ ignore }: Settings): Invariant[] => kubernetesInvariants.filter(({ name }) => !ignore.includes(name))
 
 /** An operator that retries a forbidden list never settles, and the permission is then the cause to report. */
 function referenceRunError(testbed: Testbed, code: string, message: string): CodedError {

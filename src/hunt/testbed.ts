@@ -33,14 +33,15 @@ const pingEveryMs = 200
 /**
  * Waits until no compared field has changed for `neededMs()`, which is evaluated again after each change. Time counts only while the
  * operator is idle, so a slow machine makes the wait longer instead of cutting work short. Returns the longest pause between changes.
+ * `isEnough` ends the wait even if the operator is busy.
  */
-export async function untilIdle(testbed: Testbed, neededMs: () => number, signal: AbortSignal): Promise<number> {
+export async function untilIdle(testbed: Testbed, neededMs: () => number, signal: AbortSignal, isEnough = () => false): Promise<number> {
   const { observer, operator, clock, settings } = testbed
   const began = clock.monotonic()
   await observer.catchUp()
   let [seen, idleMs, longestMs] = [observer.lastChange, 0, 0]
   let goalMs: number | undefined
-  for (;;) {
+  while (!isEnough()) {
     await sleep(clock, tickMs, signal)
     if (idleMs % pingEveryMs === pingEveryMs / 2) await pingActors(testbed)
     if (seen !== observer.lastChange || operator.isStarting()) {
@@ -56,6 +57,7 @@ export async function untilIdle(testbed: Testbed, neededMs: () => number, signal
     }
     if (clock.monotonic() - began > settings.timeoutMs + 2 * idleMs) throw notSettled(testbed, began)
   }
+  return longestMs
 }
 
 /** A thread that is starting or waiting for a CPU delays this. */
@@ -67,17 +69,20 @@ async function pingActors({ system: { supervisor }, observer }: Testbed): Promis
 
 function notSettled({ operator, observer: { lastChange }, settings }: Testbed, began: number): CodedError {
   const limit = formatDuration(settings.timeoutMs)
+  const options = { details: { isTimeout: true } }
   if (!operator.isConnected)
     return new CodedError(
       'OperatorFailed',
       `The operator sent no API request within ${limit}. It must read $KUBECONFIG, or be given {kubeconfig} as an argument.`,
+      options,
     )
   if (!lastChange || lastChange.timeMs < began + settings.timeoutMs / 2)
-    return new CodedError('NotSettled', `The operator did not settle within ${limit}: it keeps computing or sending requests`)
+    return new CodedError('NotSettled', `The operator did not settle within ${limit}: it keeps computing or sending requests`, options)
   const { path } = lastChange
   const rule = `${lastChange.object.kind}${path ? `:${path}` : ''}`
   return new CodedError(
     'NotSettled',
     `The operator did not settle within ${limit}: ${describeObject(lastChange.object)} keeps changing. If that is intended, ignore "${rule}".`,
+    options,
   )
 }

@@ -28,7 +28,7 @@ export interface HuntOptions {
   readonly serviceAccount?: string
   /** Default: all. */
   readonly faults?: readonly HuntFault[]
-  /** `Kind` or `Kind:field.path` to leave out of comparisons. `*` matches any text. */
+  /** `Kind` or `Kind:field.path` to leave out of comparisons. `*` matches any text. An invariant's name turns its check off. */
   readonly ignore?: readonly string[]
   /** Runs only this: a finding's plan or a chaos plan, or the path of either. */
   readonly plan?: string | object
@@ -116,7 +116,7 @@ export interface Finding {
 export interface PointResult {
   readonly fault: HuntFault | 'plan'
   readonly description: string
-  /** unconfirmed: it failed only once. not-reached: the fault never acted. skipped: the budget ran out. */
+  /** unconfirmed: a failure did not repeat, or load may explain it. not-reached: the fault never acted. skipped: the budget ran out. */
   readonly outcome: 'passed' | 'failed' | 'unconfirmed' | 'not-reached' | 'skipped'
   /** The finding's number, from 1. Points with the same symptoms share one. */
   readonly finding?: number
@@ -125,12 +125,15 @@ export interface PointResult {
 }
 
 export interface HuntResult {
+  /** 'passed' means that every point passed. */
   readonly verdict: 'passed' | 'failed' | 'inconclusive'
   readonly command: readonly string[]
   readonly findings: readonly Finding[]
   readonly points: readonly PointResult[]
   /** Fields and objects that differed between fault-free runs. */
   readonly varying: readonly string[]
+  /** What the runs checked, in words. */
+  readonly checked: readonly string[]
   /** Limits of this result. */
   readonly notes: readonly string[]
   readonly durationMs: number

@@ -27,7 +27,10 @@ export async function runWorkloadCommand(
   }
   const gateway = await launcher.openGateway(system, { name: 'workload', namespace: 'default', user: userOfActor('cluster', ''), serve })
   let output: string[] = []
-  const failure = (problem: string) => new CodedError('WorkloadFailed', [`The workload command ${problem}`, ...output].join('\n  '))
+  // A command has time limits of its own, so any failure may be a timeout.
+  const details = { isTimeout: true }
+  const failure = (problem: string) =>
+    new CodedError('WorkloadFailed', [`The workload command ${problem}`, ...output].join('\n  '), { details })
   const child = launcher.startProcess(command, {
     // kubectl would otherwise leave a discovery cache in the home directory for each run's port.
     env: { KUBECONFIG: gateway.kubeconfigPath, KUBECACHEDIR: `${system.surroundings.directory}/kubectl-cache` },

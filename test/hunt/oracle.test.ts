@@ -11,6 +11,24 @@ const thing = (status, name = 'a', metadata = {}) => ({
 const named = (...names) => names.map((name) => ({ name }))
 const conditions = (...pairs) => ({ conditions: pairs.map(([type, status, reason]) => ({ type, status, reason })) })
 
+const builtin = (kind, name, metadata = {}) => ({ apiVersion: 'v1', kind, metadata: { name, uid: `${kind}/${name}`, ...metadata } })
+const ownedBy = ({ kind, metadata: { name, uid } }) => ({ ownerReferences: [{ kind, name, uid }] })
+const service = (clusterIP) => ({ ...builtin('Service', 'a'), spec: { clusterIP } })
+const secret = (data) => ({ ...builtin('Secret', 'a'), data })
+const mounting = (name) => ({ ...builtin('Pod', 'a'), spec: { containers: [{ volumeMounts: named(name) }] } })
+const job = (status) => ({ ...builtin('Job', 'a'), status })
+const cronJob = (status) => ({ ...builtin('CronJob', 'a'), status })
+const scheduledJob = builtin('Job', 'a-29500000', ownedBy(cronJob({})))
+const scheduled = [scheduledJob, builtin('Pod', 'a-29500000-abcde', ownedBy(scheduledJob))]
+let serial = 0
+
+function workload(kind, name, pods, status = { ready: 1 }) {
+  const top = { ...builtin(kind, name), status }
+  const owners = kind === 'Deployment' ? [top, builtin('ReplicaSet', `${name}-hash`, ownedBy(top))] : [top]
+  const pod = () => builtin('Pod', `${name}-${serial++}`, { generateName: `${name}-`, ...ownedBy(owners.at(-1)) })
+  return [...owners, ...Array.from({ length: pods }, pod)]
+}
+
 // Title, the objects of fault-free run i, the objects with a fault, the expected differences, ignore rules.
 const cases = [
   ['a changed value', () => [thing({ n: 1 })], [thing({ n: 2 })], ['changed status.n']],
@@ -28,8 +46,14 @@ const cases = [
     [thing(conditions(['B', 'False'], ['A', 'True', 'Old']))],
     [],
   ],
-  ['reordered ports', () => [thing({ ports: named('a', 'b') })], [thing({ ports: named('b', 'a') })], []],
-  ['a missing port', () => [thing({ ports: named('a', 'b') })], [thing({ ports: named('a') })], ['changed status.ports.1.name']],
+  ['reordered ports', () => [thing({ ports: named('a', 'b') })], [thing({ ports: named('b', 'a') })], ['changed status.ports.<order>']],
+  ['an order that varies', (i) => [thing({ env: i ? named('a', 'b') : named('b', 'a') })], [thing({ env: named('b', 'a') })], []],
+  [
+    'a missing port',
+    () => [thing({ ports: named('a', 'b') })],
+    [thing({ ports: named('a') })],
+    ['changed status.ports.1.name,status.ports.<order>'],
+  ],
   ['a wrong condition', () => [thing(conditions(['A', 'True']))], [thing(conditions(['A', 'False']))], ['changed status.conditions.A']],
   [
     'an outdated status',
@@ -38,6 +62,22 @@ const cases = [
     ['changed status.observedGeneration'],
   ],
   ['an ignored field', () => [thing({ n: { a: 1 }, m: 1 })], [thing({ n: { a: 2 }, m: 2 })], ['changed status.m'], ['Thing:status.n']],
+  ['a Service that is not headless', () => [service('None')], [service('10.0.0.1')], ['changed spec.clusterIP']],
+  ['another cluster address', () => [service('10.0.0.2')], [service('10.0.0.1')], []],
+  ['a Secret without its CA', () => [secret({ 'ca.crt': 'eA==' })], [secret({})], ['changed data.ca.crt']],
+  ['a mount of the wrong volume', () => [mounting('data')], [mounting('cache')], ['changed spec.containers.0.volumeMounts.0.name']],
+  ['another token volume', () => [mounting('kube-api-access-abcde')], [mounting('kube-api-access-fghij')], []],
+  ['a failed Job', () => [job({})], [job(conditions(['Failed', 'True']))], ['changed status.conditions.Failed']],
+  ['a CronJob that fired', () => [cronJob({})], [cronJob({ active: [{ name: 'x' }] }), ...scheduled], []],
+  ...['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'ReplicationController'].flatMap((kind) => [
+    [`a ${kind} that is not ready`, () => workload(kind, 'a', 1), workload(kind, 'a', 1, { ready: 0 }), ['changed status.ready']],
+    [
+      `a missing pod of a ${kind}, while the pods of another vary`,
+      (i) => [...workload(kind, 'a', 2), ...workload('Job', 'b', i)],
+      [...workload(kind, 'a', 1), ...workload('Job', 'b', 2)],
+      ['missing number of objects'],
+    ],
+  ]),
   ['an ignored kind', () => [thing({})], [], [], ['Th*']],
 ]
 
@@ -56,4 +96,12 @@ t.same(
   oracle.compare(0, { objects: [thing({ ready: false })], deleted: [ready] }).map(({ type }) => type),
   ['recreated', 'changed'],
   'a recreated object that is not ready yet',
+)
+
+const stages = (...lists) => lists.map((objects) => ({ objects, deleted: [] }))
+const late = new Oracle([stages([], [ready]), stages([ready], [ready])], createFieldReader([]))
+t.match(
+  late.compare(1, { objects: [thing({ ready: false })], deleted: [] }),
+  [{ type: 'changed' }],
+  'an object that only some runs have at one stage is still compared at the others',
 )

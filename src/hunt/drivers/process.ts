@@ -30,6 +30,7 @@ export function startProcess([program = '', ...args]: readonly string[], { env, 
     pid,
     kill,
     isRunnable: () => pid !== undefined && !hasExited && isRunnable(String(pid)),
+    isStarved: () => pid !== undefined && !hasExited && isStarved(String(pid)),
     exit: new Promise((resolve) => {
       child.once('error', (error) => resolve({ ok: false, message: `could not be run (${error.message})` }))
       child.once('close', (code, signal) =>
@@ -55,12 +56,25 @@ function readLines(stream: Readable, onOutput: ProcessOptions['onOutput']): void
   stream.on('end', () => rest && onOutput([rest]))
 }
 
-function isRunnable(pid: string): boolean {
-  try {
-    const tasks = readdirSync(`/proc/${pid}/task`).map((task) => `/proc/${pid}/task/${task}`)
-    if (tasks.some((task) => /\) [RD] [^)]*$/.test(readFileSync(`${task}/stat`, 'latin1')))) return true
-    return tasks.some((task) => readFileSync(`${task}/children`, 'latin1').match(/\d+/g)?.some(isRunnable))
-  } catch {
-    return false
+/** One /proc file of each thread of a process and its descendants. Threads that end meanwhile are left out. */
+function readThreads(pid: string, file: string): string[] {
+  const orNone = (read: () => string[]): string[] => {
+    try {
+      return read()
+    } catch {
+      return []
+    }
   }
+  return orNone(() => readdirSync(`/proc/${pid}/task`)).flatMap((task) => {
+    const read = (name: string): string[] => orNone(() => [readFileSync(`/proc/${pid}/task/${task}/${name}`, 'latin1')])
+    const children = read('children').join().match(/\d+/g) ?? []
+    return [...read(file), ...children.flatMap((child) => readThreads(child, file))]
+  })
+}
+
+const isRunnable = (pid: string): boolean => readThreads(pid, 'stat').some((stat) => /\) [RD] [^)]*$/.test(stat))
+
+function isStarved(pid: string): boolean {
+  const times = readThreads(pid, 'schedstat').map((line) => line.split(' ').map(Number))
+  return times.reduce((sum, [ran = 0, queued = 0]) => sum + queued - ran, 0) > 0
 }

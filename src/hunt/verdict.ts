@@ -1,0 +1,40 @@
+/** Decides a hunt's verdict, and says what it rests on. */
+import { invariantsOf } from './run.js'
+import type { Testbed } from './testbed.js'
+import type { HuntResult, PointResult } from './types.js'
+
+/** A hunt passes only if every point did. `unchecked` describes what fails even without faults. */
+export function decide(
+  points: readonly PointResult[],
+  unchecked: readonly string[],
+): { readonly verdict: HuntResult['verdict']; readonly reasons: readonly string[] } {
+  const some = (outcome: PointResult['outcome'], describe: (share: string) => string): string[] => {
+    const count = points.filter((point) => point.outcome === outcome).length
+    return count > 0 ? [describe(`${count} of ${points.length} points`)] : []
+  }
+  const reasons = [
+    ...(points.length === 0 ? ['None of the chosen faults applies to this operator.'] : []),
+    ...some('skipped', (share) => `The time budget ran out with ${share} untested.`),
+    ...some('not-reached', (share) => `The fault never acted at ${share}.`),
+    ...some('unconfirmed', (share) => `A failure was not confirmed at ${share}. If the operator only recovers slowly, raise --recovery.`),
+    ...unchecked,
+  ]
+  if (points.some(({ outcome }) => outcome === 'failed')) return { verdict: 'failed', reasons }
+  return { verdict: reasons.length > 0 ? 'inconclusive' : 'passed', reasons }
+}
+
+/** `kinds` are those of the objects that the workload changed. */
+export function describeChecks({ settings, workload, cluster }: Testbed, kinds: readonly string[], varying: number): string[] {
+  const when = 'steps' in workload ? 'before each change and at the end' : 'before and after the workload command'
+  const changed = kinds.length > 0 ? ` (the workload changed ${kinds.join(', ')})` : ''
+  const omitted = [
+    'anything outside the API',
+    ...(cluster.runtime.name === 'sim' ? ['the programs in pods, which are simulated'] : []),
+    ...(varying > 0 ? [`${varying} ${varying === 1 ? 'value that varies' : 'values that vary'} without faults`] : []),
+    ...(settings.ignore.length > 0 ? [`what is ignored (${settings.ignore.join(', ')})`] : []),
+  ]
+  return [
+    `Checked: API objects against runs without faults, ${when}${changed}; ${invariantsOf(settings).length} invariants; crash loops.`,
+    `Not checked: ${omitted.join('; ')}.`,
+  ]
+}
