@@ -13,12 +13,12 @@ export interface ScheduledBackups {
 export function startBackups(
   clock: Clock,
   store: ClusterStore,
-  { directory, intervalMs = 3_600_000, keep = 24 }: BackupOptions,
+  { directory, intervalMs = 3_600_000, keep = 24, cluster = 'troupe' }: BackupOptions & { readonly cluster?: string },
   onFailure: (message: string) => void,
 ): ScheduledBackups {
   let writing: Promise<void> | undefined
   const timer = clock.every(intervalMs, () => {
-    writing ??= writeNextSnapshot({ directory, keep }, clock.now(), store.snapshot()).then(
+    writing ??= writeNextSnapshot({ directory, keep, cluster }, clock.now(), store.snapshot()).then(
       () => {
         writing = undefined
       },

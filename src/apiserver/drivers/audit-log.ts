@@ -5,6 +5,7 @@ import { basename, dirname, extname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { regularTargetOf } from '../../kernel/drivers/replace-file.js'
 import type { OpenAuditLog } from '../audit/log.js'
 import type { AuditLogSettings } from '../audit/protocol.js'
 
@@ -13,8 +14,10 @@ const dayMs = 86_400_000
 
 export const openAuditLog: OpenAuditLog = async (settings) => {
   if (settings.path === '-') return { append: (text) => written((done) => process.stdout.write(text, done)), close: async () => {} }
-  const { path, maxMegabytes } = settings
-  let { file, size } = await opened(path)
+  let { file, size } = await opened(settings.path)
+  // A link must keep leading to the log, and a device or pipe must not be renamed.
+  const target = await regularTargetOf(settings.path)
+  const [path, maxMegabytes] = target === undefined ? [settings.path, 0] : [target, settings.maxMegabytes]
   let tidying: Promise<void> = Promise.resolve()
 
   async function rotate(): Promise<void> {
@@ -23,7 +26,7 @@ export const openAuditLog: OpenAuditLog = async (settings) => {
     await rename(path, aside)
     ;({ file, size } = await opened(path))
     // Beside the writing: nobody waits for what is old.
-    tidying = tidying.then(() => tidy(settings, aside)).catch(() => {})
+    tidying = tidying.then(() => tidy({ ...settings, path }, aside)).catch(() => {})
   }
 
   return {
@@ -64,7 +67,9 @@ async function tidy({ path, maxBackups, maxDays, compress }: AuditLogSettings, l
   }
   const ending = extname(path)
   const stem = `${basename(path, ending)}-`
-  const names = (await readdir(dirname(path))).filter((name) => name.startsWith(stem) && /T\d\d-\d\d-\d\d\.\d{3}/.test(name)).sort()
+  const afterTime = (name: string) => /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}(.*)$/.exec(name.slice(stem.length))?.[1]
+  const isBackup = (name: string) => name.startsWith(stem) && [ending, `${ending}.gz`].some((one) => one === afterTime(name))
+  const names = (await readdir(dirname(path))).filter(isBackup).sort()
   const surplus = maxBackups > 0 ? names.slice(0, Math.max(0, names.length - maxBackups)) : []
   for (const name of names) {
     const file = join(dirname(path), name)

@@ -1,6 +1,6 @@
 /** `troupe chaos run`, `validate` and `list-faults`: plans of faults on a live cluster. */
 
-import { access, constants, writeFile } from 'node:fs/promises'
+import { access, constants } from 'node:fs/promises'
 import { dirname, extname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -16,6 +16,7 @@ import type { ChaosEvent, ChaosResult, Verdict } from '../../chaos/result.js'
 import type { FaultKind } from '../../chaos/vocabulary.js'
 import { readTextFile } from '../../client/drivers/user-file.js'
 import { type Cluster, createCluster } from '../../index.js'
+import { writeText } from '../../trace/drivers/save.js'
 import type { ChaosLine } from '../chaos-socket.js'
 import { sendCommand, streamCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
@@ -38,8 +39,8 @@ export async function run(options: ChaosOptions, path: string): Promise<number> 
   // Fail before the run instead of after it.
   for (const file of [options.report, options.junit]) if (file) await access(dirname(resolve(file)), constants.W_OK).catch(unwritable(file))
   const result = await (options.ephemeral ? onFreshCluster(options, plan) : onRunningCluster(options, plan))
-  if (options.report) await writeFile(options.report, reportHtml(result)).catch(unwritable(options.report))
-  if (options.junit) await writeFile(options.junit, reportJunit(result)).catch(unwritable(options.junit))
+  if (options.report) await writeText(options.report, reportHtml(result))
+  if (options.junit) await writeText(options.junit, reportJunit(result))
   if (options.json) print(result, true, String)
   else process.stdout.write(`${reportText(result, options.report)}\n`)
   return exitCodeOfVerdict(result.verdict)

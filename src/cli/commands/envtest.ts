@@ -1,6 +1,6 @@
 /** `troupe envtest`: writes the `etcd`, `kube-apiserver` and `kubectl` launchers and prints their directory. */
 import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, lstatSync } from 'node:fs'
 import { open, rename, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
@@ -48,7 +48,8 @@ export async function envtest({ nodes, controllers = nodes > 0, dir, json = fals
 
 async function writeLaunchers(directory: string, scripts: Readonly<Record<string, string>>): Promise<void> {
   for (const name of Object.keys(scripts))
-    if (await isOtherProgram(join(directory, name))) throw new Error(`its "${name}" was not written by Troupe; choose another --dir`)
+    if (isBrokenLink(join(directory, name)) || (await isOtherProgram(join(directory, name))))
+      throw new Error(`its "${name}" was not written by Troupe; choose another --dir`)
   await makeDirectory(directory)
   for (const [name, script] of Object.entries(scripts)) {
     // Replaced by a rename, because another test run may be executing the file.
@@ -65,6 +66,8 @@ async function findKubectl(): Promise<string | undefined> {
   }
   return undefined
 }
+
+const isBrokenLink = (path: string): boolean => !existsSync(path) && lstatSync(path, { throwIfNoEntry: false }) !== undefined
 
 /** Whether the file exists and is not one of these launchers. */
 async function isOtherProgram(path: string): Promise<boolean> {

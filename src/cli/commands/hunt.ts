@@ -1,11 +1,12 @@
 /** `troupe hunt`: runs a hunt, shows its progress, and writes the report and the plan files. */
-import { access, constants, mkdir, writeFile } from 'node:fs/promises'
+import { access, constants, mkdir } from 'node:fs/promises'
 import { constants as os } from 'node:os'
 import { dirname, join } from 'node:path'
 import { toYaml } from '../../api/codec/yaml-text.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { type HuntOptions, type HuntProgress, type HuntResult, htmlReport, hunt, textReport } from '../../hunt/drivers/hunt.js'
 import type { Cluster, RuntimePreference } from '../../index.js'
+import { writeText } from '../../trace/drivers/save.js'
 import { serveCommands } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { print } from '../output.js'
@@ -58,10 +59,10 @@ export async function runHunt(flags: HuntFlags, command: readonly string[]): Pro
   // A replay must not overwrite the plan files of the hunt that it came from.
   for (const [i, { plan }] of flags.plan ? [] : result.findings.entries()) {
     const file = join(out, `finding-${i + 1}.yaml`)
-    await writing(file, writeFile(file, toYaml(plan)))
+    await writeText(file, toYaml(plan))
     process.stderr.write(`Reproduce finding ${i + 1} with --plan ${file}\n`)
   }
-  await writing(report, writeFile(report, htmlReport(result)))
+  await writeText(report, htmlReport(result))
   if (!quiet) process.stderr.write(`Report: ${report}\n`)
   return exitCodeByVerdict[result.verdict]
 }

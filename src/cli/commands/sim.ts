@@ -1,8 +1,7 @@
 /** `troupe sim`: simulated runs, decided by their seeds: one, many over all cores, one for each point where faults may be, one for each order. */
 import { setMaxListeners } from 'node:events'
-import { writeFile } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { CodedError, messageOf } from '../../base/errors.js'
+import { CodedError } from '../../base/errors.js'
 import type { LogRecord } from '../../base/log.js'
 import { parsePlanText } from '../../chaos/parse-plan.js'
 import { formatPlan, type Plan } from '../../chaos/plan.js'
@@ -13,6 +12,7 @@ import type { Coverage } from '../../sim/coverage.js'
 import type { RunSpec } from '../../sim/run.js'
 import type { Scenario } from '../../sim/scenarios/scenario.js'
 import { isInconclusive, isNotable } from '../../sim/tally.js'
+import { writeText } from '../../trace/drivers/save.js'
 import { exitCodes } from '../exit-codes.js'
 import { table } from '../output.js'
 import { type KeptLog, keepLog, type LogForm } from './sim-log.js'
@@ -265,7 +265,5 @@ async function ended(
 async function tellCoverage({ coverage: where }: SimOptions, coverage: Coverage | undefined): Promise<void> {
   if (where === undefined || !coverage) return
   if (where === true) return void process.stdout.write(`${describeCoverage(coverage)}\n`)
-  await writeFile(where, `${JSON.stringify(coverage, null, 2)}\n`).catch((error: unknown) => {
-    throw new CodedError('FileUnusable', `Cannot write the coverage to "${where}": ${messageOf(error)}`)
-  })
+  await writeText(where, `${JSON.stringify(coverage, null, 2)}\n`)
 }

@@ -1,41 +1,37 @@
-/** Snapshot files of a running cluster: written aside and renamed, so that a file under its name is whole; the oldest are removed. */
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+/** Snapshot files of a running cluster. A file under its name is always whole. */
+import { mkdir, readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
-import { syncDirectory } from '../../kernel/drivers/sync-directory.js'
+import { replaceFile } from '../../kernel/drivers/replace-file.js'
 
 /** Writes a file, 0600; returns its bytes. Throws code 'FileUnusable'. What the chunks throw is thrown. */
 export async function writeSnapshot(path: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
-  const aside = `${path}.tmp`
-  const usable = <T>(work: Promise<T>): Promise<T> =>
-    work.catch((error: unknown) => {
-      throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`, { cause: error })
-    })
-  const file = await usable(open(aside, 'w', 0o600))
   let bytes = 0
-  try {
+  let isReading = false
+  async function* counted(): AsyncIterable<Uint8Array> {
+    isReading = true
     for await (const chunk of chunks) {
-      // Unlike write(), it fails if the disk takes only a part.
-      await usable(file.appendFile(chunk))
+      isReading = false
       bytes += chunk.length
+      yield chunk
+      isReading = true
     }
-    await usable(file.sync())
-  } catch (error) {
-    await file.close()
-    await rm(aside, { force: true })
-    throw error
+    isReading = false
   }
-  await usable(file.close())
-  await usable(rename(aside, path))
-  await usable(syncDirectory(dirname(path)))
+  await replaceFile(path, counted(), { isPrivate: true }).catch((error: unknown) => {
+    throw isReading ? error : new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`, { cause: error })
+  })
   return bytes
 }
 
-const pattern = /^troupe-.*\.snapshot$/
+const scheduledName = /^troupe-\d{4,}-\d\d-\d\dT\d{6}\.\d{3}Z(?:-(.+))?\.snapshot$/
 
-/** Writes the next snapshot into a directory, named for the time, and removes all but the newest `keep`. Returns its path. */
+/**
+ * Writes the next snapshot into a directory, and removes all but the cluster's newest `keep`. Returns its path. A name holds the time and,
+ * unless it is the default one, the cluster's name.
+ */
 export async function writeNextSnapshot(
-  { directory, keep }: { readonly directory: string; readonly keep: number },
+  { directory, keep, cluster }: { readonly directory: string; readonly keep: number; readonly cluster: string },
   nowMs: number,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<string> {
@@ -44,9 +40,12 @@ export async function writeNextSnapshot(
   } catch (error) {
     throw new CodedError('FileUnusable', `Cannot use the directory "${directory}": ${messageOf(error)}`, { cause: error })
   }
-  const path = join(directory, `troupe-${new Date(nowMs).toISOString().replaceAll(':', '')}.snapshot`)
+  const newest = `troupe-${new Date(nowMs).toISOString().replaceAll(':', '')}${cluster === 'troupe' ? '' : `-${cluster}`}.snapshot`
+  const path = join(directory, newest)
   await writeSnapshot(path, chunks)
-  const names = (await readdir(directory)).filter((name) => pattern.test(name)).sort()
-  for (const name of names.slice(0, Math.max(0, names.length - keep))) await rm(join(directory, name), { force: true })
+  const isOwn = (name: string) => scheduledName.test(name) && (scheduledName.exec(name)?.[1] ?? 'troupe') === cluster
+  // The new one stays even if the clock was set back.
+  const earlier = (await readdir(directory)).filter((name) => name !== newest && isOwn(name)).sort()
+  for (const name of earlier.slice(0, Math.max(0, earlier.length + 1 - keep))) await rm(join(directory, name), { force: true })
   return path
 }

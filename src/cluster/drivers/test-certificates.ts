@@ -1,8 +1,9 @@
 /** Certificates issued while a cluster runs: for users, and for webhook servers. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '../../base/errors.js'
+import { replaceFile } from '../../kernel/drivers/replace-file.js'
 import type { ClusterPki } from '../pki.js'
 import { type KeyPair, type Profile, reissue } from './pki.js'
 
@@ -19,5 +20,5 @@ export function issueByClusterCa({ caCertificate, clientCa = '', caKey }: Cluste
 export async function writeCertDir(directory: string, { certificate, key, ca }: KeyPair & { readonly ca: string }): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 })
   for (const [name, text] of Object.entries({ 'tls.crt': certificate, 'tls.key': key, 'ca.crt': ca }))
-    await writeFile(join(directory, name), text, { mode: 0o600 })
+    await replaceFile(join(directory, name), text, { isPrivate: true })
 }

@@ -1,7 +1,7 @@
 /** Renders a trace in any export format, and writes it to a file. */
-import { writeFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
+import { replaceFile } from '../../kernel/drivers/replace-file.js'
 import { formatColumns } from '../columns.js'
 import type { TraceFile } from '../event.js'
 import { formatTrace } from '../file.js'
@@ -34,9 +34,10 @@ export async function saveTrace(file: string, trace: TraceFile): Promise<void> {
   await writeText(file, await renderTrace(trace, { format: traceFormatOf(file), output: file }))
 }
 
+/** Replaces a user's file, or keeps it on failure. Throws 'FileUnusable'. */
 export async function writeText(path: string, text: string): Promise<void> {
   try {
-    await writeFile(path, text)
+    await replaceFile(path, text)
   } catch (error) {
     throw new CodedError('FileUnusable', `Cannot write "${path}": ${messageOf(error)}`, { cause: error })
   }
