@@ -59,7 +59,7 @@ function stylesOf(text: string): { readonly plain: boolean; readonly single: boo
   const writable = !special.test(text)
   const single = writable && !spaceBehindBreak.test(text)
   return {
-    plain: text !== '' && single && !atTheEnds.test(text) && !indicator.test(text),
+    plain: text !== '' && single && !atTheEnds.test(text) && !indicator.test(text) && !text.includes('\u00a0'),
     single,
     lines: writable && !text.endsWith(' '),
   }

@@ -57,7 +57,17 @@ export function composeDocuments(source: YamlSource, tokensMax: number): Iterabl
     const code = source.text.charCodeAt(at).toString(16).toUpperCase().padStart(4, '0')
     throw source.error(at, `control characters are not allowed (found U+${code})${hint}`)
   }
-  return new Composer(options).compose(tokensOf(source, tokensMax), true, source.text.length)
+  return createComposer().compose(tokensOf(source, tokensMax), true, source.text.length)
+}
+
+/** Keeps only the first errors, and no warnings: each holds a stack trace, and a text can have one for every character. */
+function createComposer(): Composer {
+  const composer = new Composer(options)
+  const state = composer as unknown as { onError(source: unknown, code: string, message: string, warning?: boolean): void }
+  const { onError } = state
+  let errors = 0
+  state.onError = (source, code, message, warning) => void (!warning && errors++ < 10 && onError(source, code, message))
+  return composer
 }
 
 /** What Parser.parse() yields, with the limits checked at every lexeme, before anything recurses. */
@@ -100,26 +110,35 @@ function createLexer(): Pick<Lexer, 'lex'> & LexerState {
   return lexer
 }
 
-const markers: readonly string[] = [CST.DOCUMENT, CST.FLOW_END, CST.SCALAR]
-
 /** The lexemes, with the same total length as the text so that offsets stay right. */
 function* lexemesOf({ text, rules }: YamlSource): Generator<string, void> {
   const lexer = createLexer()
-  let [end, previous, skipColon] = [0, '', false]
+  const lexemes = lexer.lex(text)
   const endsItem = (offset: number): boolean => lexer.flowLevel > 0 && /[,\]}]/.test(text.charAt(offset))
-  for (const lexeme of lexer.lex(text)) {
-    const isScalar = previous === CST.SCALAR
-    previous = lexeme
-    if (isScalar || !markers.includes(lexeme)) end += lexeme.length
-    if (skipColon) skipColon = false
-    else if (isScalar) {
-      skipColon = rules === 'kubectl' && text[end] === ':' && endsItem(end + 1)
-      yield skipColon ? `${lexeme}:` : lexeme
-    } else if (lexeme === '-' && endsItem(end)) yield* [CST.SCALAR, lexeme]
-    else if (lexeme.startsWith('"') && lexeme.includes("\\'")) {
-      const unescaped = lexeme.replace(/\\./gs, (pair) => (pair === "\\'" ? "'" : pair))
-      yield unescaped
-      if (unescaped !== lexeme) yield ' '.repeat(lexeme.length - unescaped.length)
-    } else yield lexeme
+  let end = 0
+  for (const lexeme of lexemes) {
+    if (lexeme === CST.SCALAR) {
+      let scalar = lexemes.next().value ?? ''
+      if (scalar === '' && lexer.flowLevel > 0) continue
+      end += scalar.length
+      if (rules === 'kubectl' && text[end] === ':' && endsItem(end + 1)) [scalar, end] = [scalar + lexemes.next().value, end + 1]
+      yield* [CST.SCALAR, scalar]
+      continue
+    }
+    if (lexeme !== CST.DOCUMENT && lexeme !== CST.FLOW_END) end += lexeme.length
+    // As in `[cat, -]`.
+    if (lexeme === '-' && endsItem(end)) yield CST.SCALAR
+    const adapted = lexeme.startsWith('"') ? withPortableEscapes(lexeme) : lexeme
+    yield adapted
+    if (adapted.length < lexeme.length) yield ' '.repeat(lexeme.length - adapted.length)
   }
+}
+
+/** go-yaml knows `\'`, and keeps the empty lines after an escaped line break. */
+function withPortableEscapes(quoted: string): string {
+  return quoted.replace(/(\n[ \t]*|[ \t]?)\\\n(?=[ \t]*\n)|\\./gs, (match, before?: string) => {
+    if (before === undefined) return match === "\\'" ? "'" : match
+    if (before.startsWith('\n')) return match
+    return before === '' ? '\n' : `\\${before}\n`
+  })
 }

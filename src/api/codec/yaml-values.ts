@@ -118,7 +118,7 @@ export class ValueReader {
     if (!['null', 'bool', 'int', 'float', 'timestamp'].includes(tag)) return text
     const value = resolvePlain(text)
     const found = typeOf(value)
-    if (tag === 'float' && found === 'int') return Number(value)
+    if (tag === 'float' && typeof value === 'bigint' && value < 2n ** 63n) return Number(value)
     if (tag === found || this.#source.rules === 'specification') return tag === found ? value : text
     throw this.#source.error(offsetOf(node), `cannot decode !!${found} \`${text}\` as a !!${tag}`)
   }

@@ -18,8 +18,8 @@ export interface YamlDocument {
   readonly strict: readonly string[]
 }
 
-/** Words, punctuation and runs of spaces in one document. Each takes up to 400 bytes of heap while it is parsed. */
-const tokensMax = { body: 500_000, file: 4_000_000 }
+/** Words, punctuation and runs of spaces in one document. Each takes about 400 bytes of heap while it is parsed. */
+const tokensMax = { body: 400_000, file: 3_000_000 }
 
 /** The first document of a request body; null when there is none. Throws YamlError. */
 export function parseYaml(text: string): YamlDocument {
