@@ -10,7 +10,11 @@ export function parseFault(value: unknown, path = 'fault'): Fault {
   if (value === undefined) refusePlan(path, 'is missing')
   const reader = new PlanReader(value, path)
   const type: unknown = reader.take('type')
-  if (!isFaultType(type)) refusePlan(reader.at('type'), `is ${show(type)}, but must be one of ${faultTypes.join(', ')}`)
+  if (!isFaultType(type))
+    refusePlan(
+      reader.at('type'),
+      `${type === undefined ? 'has no value' : `is ${show(type)}`}, but must be one of ${faultTypes.join(', ')}`,
+    )
   const fault: Record<string, unknown> = { type }
   for (const [name, parameter] of Object.entries(catalogue[type as FaultType].parameters)) {
     if (!reader.has(name) && !parameter.required) {

@@ -41,6 +41,8 @@ export async function readWorkload(given: HuntOptions['workload'], files: Files)
 
 async function readStep(given: unknown, origin: string, file: string | undefined, files: Files): Promise<Step> {
   if (!isRecord(given)) throw invalid(origin, 'expected an object with apply, patch, delete or wait')
+  const empty = Object.keys(given).find((key) => given[key] === null && key !== 'equals')
+  if (empty !== undefined) throw invalid(origin, `${empty} has no value`)
   const { namespace, timeout, ...fields } = given
   const keys = Object.keys(fields).sort()
   if (!forms.includes(keys.join()))

@@ -23,7 +23,7 @@ const tokensMax = { body: 400_000, file: 3_000_000 }
 
 /** The first document of a request body; null when there is none. Throws YamlError. */
 export function parseYaml(text: string): YamlDocument {
-  return withWhitespaceHints(text, 'kubectl', (source) => {
+  return withHints(text, 'kubectl', (source) => {
     const [document] = composeDocuments(source, tokensMax.body)
     return document ? read(document, source, new ValueReader(source)) : { value: null, strict: [] }
   })
@@ -37,7 +37,7 @@ export function parseYamlDocuments(text: string, rules: YamlRules = 'kubectl'): 
   const json = /^\s*\{\s*"/.test(text) ? readJson(text) : undefined
   if (Array.isArray(json)) return json
   try {
-    return withWhitespaceHints(text.endsWith('\n') ? text : `${text}\n`, rules, readAll)
+    return withHints(text.endsWith('\n') ? text : `${text}\n`, rules, readAll)
   } catch (error) {
     throw json && error instanceof YamlError && !/^---/m.test(text) ? json : error
   }
@@ -78,20 +78,31 @@ function read(document: Document.Parsed, source: YamlSource, values: ValueReader
   return { value, strict: repeated.length ? [`yaml: unmarshal errors:\n${repeated.map((line) => `  ${line}`).join('\n')}`] : [] }
 }
 
-/** Reads a lone CR as a line end, as go-yaml does, and adds to a syntax error what an editor does not show. */
-function withWhitespaceHints<T>(text: string, rules: YamlRules, parse: (source: YamlSource) => T): T {
+const nonBreakingSpace = 'a non-breaking space (U+00A0)'
+
+/** Usual causes of a syntax error that the parser reports as something else, or that an editor does not show. */
+const suspects: readonly (readonly [RegExp, string])[] = [
+  [/\u00a0/, nonBreakingSpace],
+  [/^```/m, 'a Markdown code fence'],
+  [/^\/\//m, 'a // comment'],
+  [/^\t/m, 'tabs'],
+]
+
+/** Reads a lone CR as a line end, as go-yaml does, and adds the likely cause to a syntax error. */
+function withHints<T>(text: string, rules: YamlRules, parse: (source: YamlSource) => T): T {
   const source = new YamlSource(text.replace(/\r\n?/g, '\n'), rules)
   try {
     return parse(source)
   } catch (error) {
     if (!(error instanceof YamlError)) throw error
-    const at = error.message.includes(nonBreakingSpace) ? -1 : source.text.indexOf('\u00a0')
-    const space = at < 0 ? '' : `; line ${source.lineOf(at)} contains ${nonBreakingSpace}`
-    throw new YamlError(`${error.message}${space}${/\r(?![\n\0])/.test(text) ? '; the text has CR line ends, each counted as a line' : ''}`)
+    const hints = suspects.flatMap(([pattern, name]) => {
+      const at = error.message.includes(name) ? -1 : source.text.search(pattern)
+      return at < 0 ? [] : [`line ${source.lineOf(at)} contains ${name}`]
+    })
+    if (/\r(?![\n\0])/.test(text)) hints.push('the text has CR line ends, each counted as a line')
+    throw new YamlError([error.message, ...hints].join('; '))
   }
 }
-
-const nonBreakingSpace = 'a non-breaking space (U+00A0)'
 
 /** As indentation, after `-` or `key:`, or after a single word, one is valid YAML but silently becomes part of a key or value. */
 function rejectNonBreakingSpaces(document: Document.Parsed, source: YamlSource): void {

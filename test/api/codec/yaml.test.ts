@@ -38,6 +38,7 @@ t.test('an error names the line and the cause', async (t) => {
     ['a: 1\n~: b', /line 2: unsupported map key null/],
     ['image: {{ .Values.image }}', /line 1: invalid map key/],
     ['a: !!int x', /line 1: cannot decode !!str `x` as a !!int/],
+    ['```yaml\na: 1\n```', /line 1 contains a Markdown code fence/],
     ['a: {<<: 1}', /line 1: map merge requires/],
     ['a: &a [*a]', /anchor 'a' value contains itself/],
     ['a: &a 1\n---\nb: *a', /unknown anchor 'a'/],
