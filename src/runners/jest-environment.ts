@@ -3,7 +3,7 @@ import { TestEnvironment } from 'jest-environment-node'
 import { failureReport } from './suite.js'
 import { WorkerClusters, workerClustersKey } from './worker-clusters.js'
 
-const clusters = new WorkerClusters()
+const clusters = new WorkerClusters(true)
 /** Jest does not say which file is a worker's last, and kills a worker that is still alive 500 ms after it. */
 const lingerMs = 100
 let linger: NodeJS.Timeout | undefined
@@ -27,6 +27,7 @@ export default class TroupeEnvironment extends TestEnvironment {
   override async teardown(): Promise<void> {
     // Otherwise Jest would clear the properties of this object, which the next file needs.
     Reflect.deleteProperty(this.global, workerClustersKey)
+    await clusters.recycle()
     await super.teardown()
     linger = setTimeout(() => void clusters.stopIdle(), lingerMs)
   }

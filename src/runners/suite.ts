@@ -2,6 +2,7 @@
 import { describeCrashes } from '../base/crash-report.js'
 import { CodedError } from '../base/errors.js'
 import type { ActorCrash, Checkpoint, Cluster, ClusterOptions } from '../index.js'
+import type { Lease } from './lease.js'
 import type { WorkerClusters } from './worker-clusters.js'
 
 export interface UseClusterOptions extends ClusterOptions {
@@ -26,6 +27,7 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
   const { reset = true, failOnCrash = true, ...options } = given
   for (const [name, value] of Object.entries({ reset, failOnCrash }))
     if (typeof value !== 'boolean') throw new CodedError('InvalidOption', `Cannot use a cluster: ${name} must be true or false`)
+  let lease: Lease | undefined
   let cluster: Cluster | undefined
   let checkpoint: Checkpoint | undefined
   const reported = new WeakSet<ActorCrash>()
@@ -38,7 +40,7 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
     process.emitWarning(error.message, { code: error.code })
   }
   const get = (_: Cluster, member: string | symbol): unknown => {
-    if (cluster || typeof member === 'symbol' || member === 'then') return cluster?.[member as keyof Cluster]
+    if (lease || typeof member === 'symbol' || member === 'then') return lease?.handle[member as keyof Cluster]
     throw new CodedError(
       'NotRunning',
       `Cannot read cluster.${member}: the cluster runs only inside tests and hooks, after a successful start`,
@@ -48,7 +50,8 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
     cluster: new Proxy({} as Cluster, { get }),
     hookTimeoutMs: Math.min(2 ** 31 - 1, 600_000 + (options.startTimeoutMs ?? 0)),
     async beforeAll() {
-      cluster = await clusters.acquire(options)
+      lease = await clusters.acquire(options)
+      cluster = lease.cluster
     },
     // Taken for each test, so that what any beforeAll hook has set up stays.
     async beforeEach() {
@@ -62,7 +65,7 @@ export function createSuite(given: UseClusterOptions, clusters: WorkerClusters, 
       }
     },
     async afterAll() {
-      if (cluster) await clusters.release(cluster, keep)
+      if (lease) await clusters.release(lease, keep)
       reportCrashes()
     },
   }

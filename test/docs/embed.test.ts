@@ -46,6 +46,7 @@ for (const [runner, { extension, head, flags }] of Object.entries(runners))
     const source = `${head}
       const cluster = useCluster({ nodes: 0, runtime: 'sim', replicas: 1 })
       beforeAll(() => cluster.client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'once-per-file' } }))
+      afterAll(() => cluster.client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'left-by-afterall' } }))
       test('fails', async () => {
         await cluster.apply('web.yaml')
         expect(1).toBe(2)
