@@ -17,6 +17,7 @@ import { addSim } from './sim.js'
 import { addStore } from './store.js'
 import { addStudy } from './study.js'
 import { addTrace } from './trace.js'
+import { warnAboutUnusedFlags } from './unused-flags.js'
 import { addUp } from './up.js'
 
 /** Found from dist/src/cli/program/. */
@@ -33,6 +34,7 @@ export function buildProgram(run: Run): Command {
     .showHelpAfterError('(Run with --help for usage.)')
     .exitOverride()
     .enablePositionalOptions()
+    .hook('preAction', (_, command) => warnAboutUnusedFlags(command))
   addUp(program, run)
   addInspect(program, run)
   addDashboard(program, run)

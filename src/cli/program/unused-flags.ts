@@ -1,0 +1,40 @@
+/** Warns about flags that have no effect in combination with others. They are not errors, because released versions accept them. */
+import type { Command, OptionValues } from 'commander'
+
+/** Flags, when they have no effect, and the reason to print. */
+type Rule = readonly [flags: readonly string[], applies: (options: OptionValues) => unknown, reason: string]
+
+const isSearch = ({ strategy }: OptionValues): boolean => strategy === 'directed' || strategy === 'exhaustive'
+const stoppedCluster: Rule = [['--name'], ({ dataDir }) => dataDir, 'with --data-dir']
+
+const rules: Readonly<Record<string, readonly Rule[]>> = {
+  'chaos run': [
+    [['--nodes'], ({ ephemeral }) => !ephemeral, 'without --ephemeral'],
+    [['--name'], ({ ephemeral }) => ephemeral, 'with --ephemeral'],
+  ],
+  federation: [[['--name'], ({ kubeconfig }) => kubeconfig, 'with --kubeconfig']],
+  sim: [
+    [['--verbose'], (options) => isSearch(options) || options['untilFail'] || options['seeds'] > 1, 'on several runs'],
+    [['--plan', '--schedule', '--shrink'], ({ strategy }) => strategy === 'exhaustive', 'with --strategy exhaustive'],
+  ],
+  step: [
+    [['--fixed'], ({ lesson }) => !lesson, 'without --lesson'],
+    [['--scenario'], ({ scenarioFile }) => scenarioFile, 'with --scenario-file'],
+  ],
+  'store defrag': [stoppedCluster],
+  'store snapshot save': [stoppedCluster],
+  'trace export': [
+    [['--duration'], ({ name }) => !name, 'without --name'],
+    [['--lines'], ({ format }) => format !== 'mermaid', 'without --format mermaid'],
+  ],
+}
+
+const pathOf = ({ parent }: Command, name: string): string => (parent?.parent ? `${pathOf(parent, parent.name())} ${name}` : name)
+
+export function warnAboutUnusedFlags(command: Command): void {
+  const path = pathOf(command, command.name())
+  const given = command.options.filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
+  for (const [flags, applies, reason] of rules[path] ?? rules[command.parent?.name() ?? ''] ?? [])
+    for (const { long = '' } of applies(command.opts()) ? given : [])
+      if (flags.includes(long)) process.stderr.write(`Warning: ${long} has no effect ${reason}\n`)
+}
