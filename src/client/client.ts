@@ -56,6 +56,7 @@ export interface DeleteOptions extends ObjectOptions {
   readonly gracePeriodSeconds?: number
   readonly propagationPolicy?: 'Background' | 'Foreground' | 'Orphan'
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string }
+  readonly dryRun?: boolean
 }
 
 export interface DeleteCollectionOptions extends DeleteOptions {
@@ -291,13 +292,14 @@ function withQuery(path: string, query: Record<string, string>): string {
   return text === '' ? path : `${path}?${text}`
 }
 
-function deleteBody({ gracePeriodSeconds, propagationPolicy, preconditions }: DeleteOptions): unknown {
+function deleteBody({ gracePeriodSeconds, propagationPolicy, preconditions, dryRun }: DeleteOptions): unknown {
   return {
     kind: 'DeleteOptions',
     apiVersion: 'v1',
     ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
     ...(propagationPolicy ? { propagationPolicy } : {}),
     ...(preconditions ? { preconditions } : {}),
+    ...(dryRun ? { dryRun: ['All'] } : {}),
   }
 }
 

@@ -12,6 +12,18 @@ import { fileURLToPath } from 'node:url'
 import type { LogRecord } from '../base/log.js'
 import { parsePlan } from '../chaos/parse-plan.js'
 import { jobsEntry } from '../cluster/entries.js'
+import {
+  signal as abortSignal,
+  boolean,
+  callback,
+  checkCall,
+  either,
+  number,
+  object,
+  string,
+  strings,
+  type Type,
+} from '../kernel/drivers/option-types.js'
 import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import { createJobPool } from '../kernel/thread/pool.js'
 import { type Exhausted, exhaust } from '../sim/exhaust.js'
@@ -20,7 +32,7 @@ import { directedPoints, playRun, type RunResult, type RunSpec } from '../sim/ru
 import { scenarioOf } from '../sim/scenarios/catalogue.js'
 import type { Scenario } from '../sim/scenarios/scenario.js'
 import { groupRuns, isNotable } from '../sim/tally.js'
-import { callable, check, checkOptions, checkSignal, positiveInteger, type Rule, signalRule, text } from '../user-actors/definition.js'
+import { check, checkSignal, positiveInteger } from '../user-actors/definition.js'
 import { loadScenario } from './scenario-file.js'
 
 export type { KubeObject } from '../api/meta/object.js'
@@ -98,10 +110,10 @@ export interface ManyOptions extends Omit<SimOptions, 'schedule'>, Abortable {
   readonly onRun?: (run: SimRun) => void
 }
 
-const list: Rule = ['a list of strings', (value) => Array.isArray(value) && value.every((one) => typeof one === 'string')]
-const commonRules = { seed: undefined, targets: list, mutants: list, coverage: undefined, signal: signalRule }
-const runRules = { ...commonRules, strategy: text, plan: undefined }
-const manyRules = { untilFail: undefined, onRun: callable }
+const positive: Type = { name: positiveInteger[0], accepts: positiveInteger[1] }
+const seeded = { seed: either(string, number), signal: abortSignal }
+const runOptions = { ...seeded, strategy: string, schedule: string, plan: object, targets: strings, mutants: strings, coverage: boolean }
+const manyOptions = { ...runOptions, untilFail: boolean, onRun: callback }
 
 /**
  * Runs a scenario once on this thread. A failed run resolves with `ok: false`. Invalid input rejects with code 'InvalidOption',
@@ -111,7 +123,7 @@ export async function simulate(
   scenario: AnyScenario,
   options: SimOptions & Abortable & { readonly onLog?: (record: LogRecord) => void } = {},
 ): Promise<SimRun> {
-  checkOptions('simulate()', options, { ...runRules, schedule: text, onLog: callable })
+  checkCall('simulate()', options, { ...runOptions, onLog: callback })
   const { onLog, signal, ...replay } = options
   const found = await resolve(scenario)
   return { ...(await here(specOf(replay, found.file), found.scenario, signal, onLog)), replay }
@@ -119,7 +131,7 @@ export async function simulate(
 
 /** Runs a scenario with `seeds` consecutive seeds, starting at `seed`. */
 export async function sweep(scenario: AnyScenario, given: ManyOptions & { readonly seeds: number }): Promise<SimRuns> {
-  checkOptions('sweep()', given, { ...runRules, ...manyRules, seeds: undefined })
+  checkCall('sweep()', given, { ...manyOptions, seeds: positive })
   const { seeds, ...options } = given
   check('sweep(): seeds', seeds, positiveInteger)
   const { seed = '1' } = options
@@ -141,7 +153,8 @@ export async function directed(
   scenario: AnyScenario,
   given: Omit<ManyOptions, 'strategy' | 'plan'> & { readonly points?: number } = {},
 ): Promise<SimRuns> {
-  checkOptions('directed()', given, { ...commonRules, ...manyRules, points: positiveInteger })
+  const { strategy: _, ...known } = manyOptions
+  checkCall('directed()', given, { ...known, points: positive })
   const { points: most, ...options } = given
   const found = await resolve(scenario)
   quiet()
@@ -161,7 +174,7 @@ export async function exhaustive(
   scenario: AnyScenario,
   options: Abortable & { readonly seed?: string; readonly depth?: number; readonly ordersMax?: number } = {},
 ): Promise<Exhausted> {
-  checkOptions('exhaustive()', options, { seed: undefined, depth: positiveInteger, ordersMax: positiveInteger, signal: signalRule })
+  checkCall('exhaustive()', options, { ...seeded, depth: positive, ordersMax: positive })
   const { seed = '1', signal, ...bounds } = options
   quiet()
   const found = await resolve(scenario)

@@ -78,14 +78,13 @@ t.test('a healthy controller passes although its backoff is longer than the idle
   t.same([result.message, result.crashes, result.warnings, result.unchecked], ['', undefined, undefined, undefined])
 })
 
-t.test('a search that would test nothing, or ignore an option, is refused', async (t) => {
+t.test('a search that would test nothing, or ignore a field, is refused', async (t) => {
   const scenario = scenarioOf(nothing)
   for (const [search, message] of [
     [() => sweep(scenario, {}), /seeds must be a positive integer/],
-    [() => sweep(scenario, { seeds: 0 }), /seeds must be/],
-    [() => directed(scenario, { points: 0 }), /points must be/],
-    [() => exhaustive(scenario, { ordersMax: 0 }), /ordersMax must be/],
-    [() => simulate(scenario, { mutant: ['votes-twice'] }), /unknown option "mutant"/],
+    [() => sweep(scenario, { seeds: 0 }), /seeds is 0, it must be/],
+    [() => directed(scenario, { points: 0 }), /points is 0/],
+    [() => exhaustive(scenario, { ordersMax: 0 }), /ordersMax is 0/],
     [() => simulate({ play, controllers: { a: { watches: secrets, own: [], reconcile: nothing } } }), /unknown field "own"/],
     [() => simulate({ play, mask: { kind: [] } }), /unknown field "kind" of mask/],
     [() => sweep(scenario, { seeds: 2, signal: AbortSignal.abort() }), /aborted/],

@@ -1,5 +1,6 @@
 /** The admission plugins of Kubernetes 1.36 by name, and which of them are here; all of those are on unless they are disabled. */
-import { nearest, refuse } from './parse.js'
+import { nearest } from '../../base/nearest.js'
+import { refuse } from './parse.js'
 
 /** In src/apiserver/admission and beside it; a test compares. */
 export const pluginsHere: readonly string[] = [

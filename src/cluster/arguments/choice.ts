@@ -1,5 +1,6 @@
 /** Which actors a cluster is to do without: --disable, and kube-controller-manager's --controllers. */
-import { nearest, refuse } from './parse.js'
+import { nearest } from '../../base/nearest.js'
+import { refuse } from './parse.js'
 
 export interface Choice {
   readonly hasScheduler: boolean

@@ -2,7 +2,8 @@
  * The feature gates of Kubernetes 1.36 with their defaults. A gate may be set to its default. Only a few can be changed; changing any
  * other is an error.
  */
-import { nearest, refuse } from './parse.js'
+import { nearest } from '../../base/nearest.js'
+import { refuse } from './parse.js'
 
 export const gatesOn: ReadonlySet<string> = words(`
   APIResponseCompression APIServerIdentity APIServerTracing AggregatedDiscoveryRemoveBetaType AllowParsingUserUIDFromCertAuth

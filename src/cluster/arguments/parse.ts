@@ -2,7 +2,9 @@
  * Text to values, and what is wrong with it, in words that name the flag. Nothing is guessed: an unknown name is refused
  * with the nearest one that there is.
  */
+
 import { CodedError } from '../../base/errors.js'
+import { nearest } from '../../base/nearest.js'
 import type { ActingFlag, Component, FlagValues, ValuesOf } from './flag.js'
 
 /** Throws code 'InvalidOption', details {option}. */
@@ -122,25 +124,4 @@ export function parseDuration(text: string): number | undefined {
     (sum, [, amount, unit = '']) => sum + Number(amount) * (unitsMs[unit] ?? 0),
     0,
   )
-}
-
-/** The name that is most like this one, if any is. */
-export function nearest(name: string, names: readonly string[]): string | undefined {
-  const farthest = Math.max(2, Math.floor(name.length / 4))
-  const [best] = names.map((one) => ({ one, far: distance(name, one) })).sort((a, b) => a.far - b.far)
-  return best && best.far <= farthest ? best.one : undefined
-}
-
-/** Edits of one letter between two words (Levenshtein). */
-function distance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i)
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const change = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1)
-      next.push(Math.min(change, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1))
-    }
-    row = next
-  }
-  return row[b.length] ?? 0
 }

@@ -1,21 +1,29 @@
 /** cluster.apply() and cluster.delete(). */
 import { CodedError } from '../../base/errors.js'
 import { serviceAccounts } from '../../client/resources.js'
+import { readManifests } from '../drivers/manifests.js'
 import { create, type DeleteOptions } from './client.js'
 import { type Connection, unlessMissing } from './connection.js'
 import type { Unstructured } from './kinds.js'
-import type { NamespaceOptions } from './options.js'
+import type { CallOptions, ManifestSource, WriteOptions } from './options.js'
 import { nameOf, type Target } from './resource-mapper.js'
 import { explainTimeout, hasCondition, watchUntil } from './wait.js'
 
-export interface ApplyOptions extends NamespaceOptions {
-  /** Default 'troupe'. */
-  readonly fieldManager?: string
+export interface ApplyOptions extends WriteOptions {
+  /** Whether to take over fields that another field manager has set. Default true. With false, they reject with 'Conflict'. */
+  readonly force?: boolean
 }
 
 export interface DeleteManifestOptions extends DeleteOptions {
   /** Whether to wait until the objects are gone. Default true. */
   readonly wait?: boolean
+}
+
+/** Reads manifests under the call's timeout and signal, because building a kustomization can take long. Their errors keep their text. */
+export async function readWithin(connection: Connection, source: ManifestSource, options: CallOptions): Promise<Unstructured[]> {
+  const [result] = await connection.call('read the manifests', options, (signal) => Promise.allSettled([readManifests(source, signal)]))
+  if (result.status === 'rejected') throw result.reason
+  return result.value
 }
 
 /** Other objects are refused, or their pods wait, until these exist. */
@@ -45,6 +53,7 @@ export function applyObjects(
         current = nameOf(object)
         const stored = await (object.metadata.name ? applyObject : create)(connection, object, options, signal)
         applied[i] = stored
+        if (options.dryRun) continue
         if (hasAccounts && stored.apiVersion === 'v1' && stored.kind === 'Namespace' && !stored.metadata.deletionTimestamp)
           await watchUntil(connection, { resource: serviceAccounts, namespace: stored.metadata.name, name: 'default' }, signal, Boolean)
       }
@@ -62,9 +71,10 @@ async function applyObject(
   const target = await connection.mapper.target(object, options.namespace, signal)
   // An object that was read from a cluster can be applied as it is.
   const { managedFields: _fields, resourceVersion: _version, uid: _uid, ...metadata } = object.metadata
-  const request = { namespace: target.namespace, fieldManager: options.fieldManager ?? 'troupe', force: true, signal }
+  const { fieldManager, force, dryRun = false } = options
+  const request = { namespace: target.namespace, fieldManager: fieldManager ?? 'troupe', force: force ?? true, dryRun, signal }
   const stored = await connection.client.apply(target.resource, { ...object, metadata }, request)
-  if (object.kind !== 'CustomResourceDefinition') return stored
+  if (object.kind !== 'CustomResourceDefinition' || dryRun) return stored
   const established = await watchUntil(connection, target, signal, (crd) => {
     if (!hasCondition(crd, 'NamesAccepted', 'False')) return hasCondition(crd, 'Established')
     throw new CodedError('Conflict', crd?.status.conditions.find(({ type }: { type: string }) => type === 'NamesAccepted').message)
@@ -90,9 +100,10 @@ export async function deleteObjects(
       if (!target) continue
       const { resource, name, namespace } = target
       const response = await client
-        .delete(resource, name, { propagationPolicy: 'Background', ...request, namespace, signal })
+        .delete(resource, name, { ...request, propagationPolicy: request.propagationPolicy ?? 'Background', namespace, signal })
         .catch(unlessMissing)
-      if (wait && response && response.kind !== 'Status') deleted.push({ target, uid: (response as Unstructured).metadata.uid })
+      if (wait && !request.dryRun && response && response.kind !== 'Status')
+        deleted.push({ target, uid: (response as Unstructured).metadata.uid })
     }
     for (const { target, uid } of deleted)
       await watchUntil(connection, target, signal, (object) => {

@@ -1,11 +1,10 @@
 /** cluster.client: an administrator's client that takes kubectl's resource names. */
 
-import { CodedError } from '../../base/errors.js'
 import type { ResourceType } from '../../client/resources.js'
 import type { Connection } from './connection.js'
 import type { ObjectOf, ObjectRef, Unstructured } from './kinds.js'
 import { listAll, listAndWatch, type ObjectEvent } from './list-watch.js'
-import type { NamespaceOptions } from './options.js'
+import type { NamespaceOptions, WriteOptions } from './options.js'
 import { type ExecOptions, type ExecResult, exec, type LogOptions, podOf, portForward, readLog } from './pod-streams.js'
 import type { PortForward } from './port-forward.js'
 import { nameOf } from './resource-mapper.js'
@@ -21,27 +20,33 @@ export interface ListOptions extends NamespaceOptions {
   readonly fieldSelector?: string
 }
 
-export interface PatchOptions extends ObjectOptions {
+export interface PatchOptions extends ObjectOptions, WriteOptions {
   /** Default: 'json' for an array, otherwise 'merge'. */
   readonly type?: 'merge' | 'strategic' | 'json'
 }
 
-export interface DeleteOptions extends NamespaceOptions {
+export interface DeleteOptions extends Omit<WriteOptions, 'fieldManager'> {
   readonly gracePeriodSeconds?: number
   readonly propagationPolicy?: 'Background' | 'Foreground' | 'Orphan'
+  /** Rejects with 'Conflict' unless the object still has these. */
+  readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string }
 }
 
 /** An API error rejects with a CodedError: `code` is the Status reason, such as 'NotFound', and `details` is the Status. */
 export interface ClusterClient {
   get<T = never, Ref extends ObjectRef = ObjectRef>(ref: Ref, options?: ObjectOptions): Promise<ObjectOf<Ref, T>>
-  list<T = never, Type extends string = string>(type: Type, options?: ListOptions): Promise<ObjectOf<Type, T>[]>
+  /** Returns all matching objects, or the first `limit`. */
+  list<T = never, Type extends string = string>(
+    type: Type,
+    options?: ListOptions & { readonly limit?: number },
+  ): Promise<ObjectOf<Type, T>[]>
   /**
    * Yields the existing objects as ADDED, then every change, also across API server restarts. It ends when the signal is aborted or the
    * cluster stops. `timeoutMs` limits the wait for each event, and is off by default.
    */
   watch<T = never, Type extends string = string>(type: Type, options?: ListOptions): AsyncIterable<ObjectEvent<ObjectOf<Type, T>>>
-  create<T = Unstructured>(object: object, options?: NamespaceOptions): Promise<T>
-  update<T extends Exclude<ObjectRef, string>>(object: T, options?: ObjectOptions): Promise<T>
+  create<T = Unstructured>(object: object, options?: WriteOptions): Promise<T>
+  update<T extends Exclude<ObjectRef, string>>(object: T, options?: ObjectOptions & WriteOptions): Promise<T>
   patch<T = never, Ref extends ObjectRef = ObjectRef>(ref: Ref, patch: object, options?: PatchOptions): Promise<ObjectOf<Ref, T>>
   /** Requests deletion, without waiting for finalizers. */
   delete(ref: ObjectRef, options?: DeleteOptions): Promise<void>
@@ -82,13 +87,13 @@ export function createClusterClient(connection: Connection): ClusterClient {
     )
   return {
     get: (ref, options = {}) => request('get', ref, options, client.get),
-    list: <T>(type: string, options: ListOptions = {}) =>
+    list: <T>(type: string, options: ListOptions & { readonly limit?: number } = {}) =>
       connection.call(`list ${type}`, options, async (signal) => {
         const resource = await mapper.byName(type, signal)
-        return (await listAll(connection, resource, selectionOf(resource, options, signal))).items as T[]
+        return (await listAll(connection, resource, selectionOf(resource, options, signal), options.limit)).items as T[]
       }),
     watch: (type, options = {}) => watch(connection, type, options),
-    create: <T>(object: object, options: NamespaceOptions = {}) =>
+    create: <T>(object: object, options: WriteOptions = {}) =>
       connection.call(
         `create ${nameOf(object as Unstructured)}`,
         options,
@@ -96,15 +101,12 @@ export function createClusterClient(connection: Connection): ClusterClient {
       ),
     update: (object, options = {}) => request('update', object, options, (resource, _, scope) => client.update(resource, object, scope)),
     patch: (ref, patch, options = {}) =>
-      request('patch', ref, options, (resource, name, scope) => {
-        const { type = Array.isArray(patch) ? 'json' : 'merge' } = options
-        if (!['merge', 'strategic', 'json'].includes(type))
-          throw new CodedError('InvalidOption', "type must be 'merge', 'strategic' or 'json'")
-        return client.patch(resource, name, type, patch, scope)
-      }),
+      request('patch', ref, options, (resource, name, scope) =>
+        client.patch(resource, name, options.type ?? (Array.isArray(patch) ? 'json' : 'merge'), patch, scope),
+      ),
     delete: async (ref, options = {}) =>
       void (await request('delete', ref, options, (resource, name, scope) =>
-        client.delete(resource, name, { propagationPolicy: 'Background', ...scope }),
+        client.delete(resource, name, { ...scope, propagationPolicy: options.propagationPolicy ?? 'Background' }),
       )),
     logs: (ref, options = {}) =>
       withObject('read the log of', ref, options, async (object, signal) =>
@@ -116,7 +118,7 @@ export function createClusterClient(connection: Connection): ClusterClient {
       ),
     portForward: (ref, port, options = {}) =>
       withObject('forward a port to', ref, options, (object, signal) =>
-        portForward(connection, object, port, options.localPort ?? 0, signal),
+        portForward(connection, object, port, Number(options.localPort ?? 0), signal),
       ),
   }
 }
@@ -124,11 +126,11 @@ export function createClusterClient(connection: Connection): ClusterClient {
 export async function create(
   { client, mapper }: Connection,
   object: Unstructured,
-  options: NamespaceOptions,
+  { dryRun = false, fieldManager = '', ...options }: WriteOptions,
   signal: AbortSignal,
 ): Promise<Unstructured> {
   const namespace = object.metadata?.namespace || options.namespace || 'default'
-  return client.create(await mapper.byKind(object, signal), object, { namespace, signal })
+  return client.create(await mapper.byKind(object, signal), object, { namespace, dryRun, fieldManager, signal })
 }
 
 function selectionOf({ namespaced }: ResourceType, options: ListOptions, signal: AbortSignal) {
@@ -143,7 +145,9 @@ async function* watch<T>(connection: Connection, type: string, options: ListOpti
   const events = listAndWatch(connection, resource, selectionOf(resource, options, ended.signal))
   try {
     for (;;) {
-      const { value } = await connection.call(action, { timeoutMs: Number.POSITIVE_INFINITY, ...options }, () => events.next())
+      const { value } = await connection.call(action, { ...options, timeoutMs: options.timeoutMs ?? Number.POSITIVE_INFINITY }, () =>
+        events.next(),
+      )
       if (value !== 'SYNCED') yield value as ObjectEvent<T>
     }
   } catch (error) {

@@ -20,13 +20,15 @@ export async function listAll<T extends ApiObject>(
   { client }: Connection,
   resource: ResourceType<T>,
   selection: Selection,
+  limit = 0,
 ): Promise<ListResult<T>> {
+  const most = limit > 0 ? limit : Number.POSITIVE_INFINITY
   const items: T[] = []
   for (let next = ''; ; ) {
-    const page = await client.list(resource, { ...selection, limit: pageItems, continue: next })
+    const page = await client.list(resource, { ...selection, limit: Math.min(pageItems, most - items.length), continue: next })
     for (const item of page.items) items.push(item)
     next = page.continue
-    if (next === '') return { ...page, items }
+    if (next === '' || items.length >= most) return { ...page, items: items.slice(0, most) }
   }
 }
 

@@ -14,6 +14,13 @@ export interface NamespaceOptions extends CallOptions {
   readonly namespace?: string | undefined
 }
 
+export interface WriteOptions extends NamespaceOptions {
+  /** The API server validates and admits the request and returns its result, but stores nothing. */
+  readonly dryRun?: boolean
+  /** Default 'troupe'. */
+  readonly fieldManager?: string
+}
+
 /** Part of ClusterOptions. */
 export interface StartOptions {
   /** Applied before createCluster() resolves, and part of the state that reset() returns to. */

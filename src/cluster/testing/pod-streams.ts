@@ -22,6 +22,8 @@ export interface LogOptions extends ContainerOptions {
   readonly previous?: boolean
   readonly tailLines?: number
   readonly timestamps?: boolean
+  readonly sinceSeconds?: number
+  readonly limitBytes?: number
 }
 
 export interface ExecOptions extends ContainerOptions {
@@ -85,7 +87,7 @@ function kubeletOf({ context }: Connection, { metadata, spec, status }: Pod) {
 
 export async function readLog({ transport }: Connection, pod: Pod, options: LogOptions, signal: AbortSignal): Promise<string> {
   const query = new URLSearchParams({ container: options.container ?? defaultContainer(pod) })
-  for (const name of ['previous', 'tailLines', 'timestamps'] as const)
+  for (const name of ['previous', 'tailLines', 'timestamps', 'sinceSeconds', 'limitBytes'] as const)
     if (options[name] !== undefined) query.set(name, String(options[name]))
   const path = `${pathOf(pods, pod.metadata.namespace, pod.metadata.name, 'log')}?${query}`
   const { status, chunks } = await transport.open({ method: 'GET', path }, { signal })

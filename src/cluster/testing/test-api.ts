@@ -1,11 +1,12 @@
 /** Assembles the test API of a cluster that has started. */
 
 import { describeActors } from '../actor-info.js'
+import { withCheckedTestApi } from '../drivers/check-calls.js'
 import { readManifests } from '../drivers/manifests.js'
 import { startHub } from '../federation.js'
 import type { Started } from '../lifecycle.js'
 import { replicaNames } from '../topology.js'
-import { type ApplyOptions, applyObjects, deleteObjects } from './apply.js'
+import { type ApplyOptions, applyObjects, deleteObjects, readWithin } from './apply.js'
 import { Checkpoints } from './checkpoints.js'
 import { createClusterClient } from './client.js'
 import { createClusterClock } from './clock.js'
@@ -18,6 +19,7 @@ import { Keyspace } from './keyspace.js'
 import type { Unstructured } from './kinds.js'
 import { NodePool } from './node-pool.js'
 import { createNodes } from './nodes.js'
+import type { CallOptions, ManifestSource } from './options.js'
 import { settle } from './settle.js'
 import type { TestApi } from './types.js'
 import { waitFor } from './wait.js'
@@ -35,6 +37,7 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
   const clock = createClusterClock(connection, cluster.host, settled)
   const hasAccounts = supervisor.names().includes('serviceaccount-controller')
   const apply = (objects: readonly Unstructured[], options: ApplyOptions) => applyObjects(connection, objects, options, hasAccounts)
+  const read = (source: ManifestSource, options: CallOptions) => readWithin(connection, source, options)
   const tokens = () => import('../tokens.js')
 
   const atStart = { timeoutMs: cluster.startTimeoutMs }
@@ -47,9 +50,9 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     if (manifests.length > 0) await settled(signal)
     await checkpoints.saveInitial(signal)
   })
-  return {
-    apply: async (source, options = {}) => apply(await readManifests(source), options),
-    delete: async (source, options = {}) => deleteObjects(connection, await readManifests(source), options),
+  return withCheckedTestApi<TestApi & Pick<Started, 'chaos'>>({
+    apply: async (source, options = {}) => apply(await read(source, options), options),
+    delete: async (source, options = {}) => deleteObjects(connection, await read(source, options), options),
     waitFor: waitFor.bind(undefined, connection) as TestApi['waitFor'],
     client: createClusterClient(connection),
     checkpoint: (options) => checkpoints.take(options),
@@ -74,5 +77,5 @@ export async function createTestApi(cluster: Started, manifests: readonly Unstru
     },
     webhooks: createWebhooks(connection, cluster.surroundings, apply),
     diagnostics: () => describeCluster(connection, () => describeActors(supervisor), cluster.journal.crashes.list()),
-  }
+  })
 }

@@ -1,10 +1,9 @@
 /** cluster.webhooks: points admission and conversion webhooks at a server on this machine. */
 import { CodedError } from '../../base/errors.js'
-import { readManifests } from '../drivers/manifests.js'
 import { probePort } from '../drivers/port.js'
 import { issueByClusterCa, writeCertDir } from '../drivers/test-certificates.js'
 import type { Surroundings } from '../topology.js'
-import type { ApplyOptions } from './apply.js'
+import { type ApplyOptions, readWithin } from './apply.js'
 import type { Connection } from './connection.js'
 import type { Unstructured } from './kinds.js'
 import type { ManifestSource } from './options.js'
@@ -54,7 +53,7 @@ export function createWebhooks(
   }
   return {
     async install(configs, options = {}) {
-      const objects = await readManifests(configs)
+      const objects = await readWithin(connection, configs, options)
       const serving = await connection.call('install webhooks', options, async () => {
         const { port = 0 } = options
         if (!Number.isInteger(port) || port < 0 || port > 65_535)

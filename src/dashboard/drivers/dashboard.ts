@@ -2,6 +2,7 @@
 import { CodedError, messageOf } from '../../base/errors.js'
 import { internals } from '../../cluster/cluster.js'
 import type { Cluster } from '../../cluster/types.js'
+import { signal as abortSignal, checkType } from '../../kernel/drivers/option-types.js'
 import { createSystemClock } from '../../kernel/thread/platform.js'
 import { Credentials } from './access.js'
 import { readAssets } from './assets.js'
@@ -34,6 +35,7 @@ export async function startDashboard(cluster: Cluster, options: DashboardOptions
   const parts = internals.get(cluster)
   if (!parts) throw failure('InvalidOption', 'the first argument must be a cluster from createCluster()')
   for (const name of Object.keys(unknown)) throw failure('InvalidOption', `unknown option "${name}"`)
+  checkType(callerSignal, abortSignal, { action: 'start the dashboard' }, ['signal'])
   if (!Number.isInteger(port) || port < 0 || port > 65_535) throw failure('InvalidOption', 'port must be an integer from 0 to 65535')
 
   const closing = new AbortController()
