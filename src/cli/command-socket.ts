@@ -19,7 +19,7 @@ import { chmod, rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { CodedError, messageOf } from '../base/errors.js'
-import type { ActorInfo, Cluster } from '../index.js'
+import type { ActorCrash, ActorInfo, Cluster, Problem } from '../index.js'
 import type { JoinedNode } from '../join/types.js'
 import { formatHeader, formatRecord } from '../trace/file.js'
 import { cancelChaos, streamChaos } from './chaos-socket.js'
@@ -39,7 +39,8 @@ export interface ClusterStatus {
   readonly pid: number
   readonly startedAt: number
   readonly actors: { readonly running: number; readonly total: number; readonly restarts: number; readonly dormant?: number }
-  readonly problems?: readonly { readonly actor: string; readonly message: string }[]
+  readonly problems?: readonly Problem[]
+  readonly crashes?: readonly ActorCrash[]
 }
 
 /** Serves a cluster's commands; `down` is called once when it is asked to stop. Resolves when the socket listens. */
@@ -121,10 +122,10 @@ async function sendTrace(cluster: Cluster, ms: number, response: ServerResponse)
 }
 
 async function statusOf(cluster: Cluster | JoinedNode, startedAt: number): Promise<ClusterStatus> {
-  const actors = await cluster.actors()
+  const [actors, { state, problems }] = await Promise.all([cluster.actors(), cluster.status()])
   return {
     name: cluster.name,
-    state: cluster.state,
+    state,
     server: cluster.server,
     kubeconfig: cluster.kubeconfigPath,
     dataDir: cluster.dataDir,
@@ -137,7 +138,8 @@ async function statusOf(cluster: Cluster | JoinedNode, startedAt: number): Promi
       restarts: actors.reduce((sum, { restarts }) => sum + restarts, 0),
       dormant: actors.filter(({ dormant }) => dormant).length,
     },
-    problems: actors.flatMap(({ name, problems = [] }) => problems.map((message) => ({ actor: name, message }))),
+    problems,
+    crashes: cluster.crashes(),
   }
 }
 

@@ -41,12 +41,18 @@ async function createCriCluster(
   }
 }
 
-/** The cluster as `troupe ps`, `kill`, `logs` and `down` see it: with the node's actors among its own. */
+/** The cluster as `troupe status`, `ps`, `kill`, `logs` and `down` see it: with the node's actors among its own. */
 async function withNode(cluster: Cluster, node: JoinedNode): Promise<Cluster> {
   const nodeActors = await node.actors()
   const ownerOf = (actor: string | undefined) => (nodeActors.some(({ name }) => name === actor) ? node : cluster)
   const overrides: Partial<Cluster> = {
     actors: async () => [...(await cluster.actors()), ...(await node.actors())],
+    crashes: () => [...cluster.crashes(), ...node.crashes()].sort((a, b) => a.at - b.at),
+    async status() {
+      const [own, worker] = await Promise.all([cluster.status(), node.status()])
+      const added = worker.problems.filter(({ message }) => own.problems.every((one) => one.message !== message))
+      return { state: own.state === 'running' ? worker.state : own.state, problems: [...own.problems, ...added] }
+    },
     kill: (actor) => ownerOf(actor).kill(actor),
     journal: (query) => ownerOf(query?.actor).journal(query),
     stop: () => node.stop().finally(cluster.stop),

@@ -1,14 +1,15 @@
 /**
  * Which clusters of this user run, by name: one small file each, so that every other command finds the process that
- * runs it. A file whose process is gone counts for nothing.
+ * runs it. A file whose process is gone tells only that the process did not shut down.
  */
 
 import { randomUUID } from 'node:crypto'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir, tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '../base/errors.js'
-import { isAlive, startOf } from '../cluster/drivers/process-identity.js'
+import { isAlive, isSuspended, startOf } from '../cluster/drivers/process-identity.js'
 import type { ClusterRuntime } from '../index.js'
 
 export interface Registration {
@@ -71,6 +72,42 @@ export async function find(name: string): Promise<Registration | undefined> {
   }
 }
 
+interface Starting {
+  readonly pid: number
+  readonly processStart: string
+  /** Its last progress message. */
+  readonly step: string
+}
+
+const startingFileOf = (name: string) => join(stateDir(), `${name}.starting`)
+
+function readRecord<T>(path: string): T | undefined {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')) as T
+  } catch {
+    return undefined
+  }
+}
+
+/** The process that is starting a cluster or node of this name. */
+export function findStarting(name: string): Starting | undefined {
+  const starting = readRecord<Starting>(startingFileOf(name))
+  return starting && isAlive(starting.pid, starting.processStart) ? starting : undefined
+}
+
+/** Makes a start known to `troupe status` and `troupe down`. `undefined` ends that. */
+export function noteStarting(name: string, step: string | undefined): void {
+  const { pid } = process
+  if ((findStarting(name)?.pid ?? pid) !== pid) return
+  try {
+    if (step === undefined) return rmSync(startingFileOf(name), { force: true })
+    mkdirSync(stateDir(), { recursive: true, mode: 0o700 })
+    writeFileSync(startingFileOf(name), JSON.stringify({ pid, processStart: startOf(pid), step }), { mode: 0o600 })
+  } catch {
+    // The start does not depend on it.
+  }
+}
+
 /** Names of all clusters of this user that run. */
 export async function runningNames(): Promise<string[]> {
   const files = await readdir(stateDir()).catch(() => [] as string[])
@@ -81,8 +118,20 @@ export async function runningNames(): Promise<string[]> {
 /** The cluster of this name. Throws code 'NotRunning', with the names of those that run, or with what else helps when none does. */
 export async function registrationOf(name: string, otherwise?: string): Promise<Registration> {
   const registration = await find(name)
+  if (registration && isSuspended(registration.pid))
+    throw new CodedError(
+      'NotRunning',
+      `Cannot reach cluster "${name}": its process is stopped by a signal (SIGSTOP or Ctrl-Z). Resume it with "kill -CONT ${registration.pid}"`,
+    )
   if (registration) return registration
   const others = await runningNames()
   const hint = others.length ? `; running: ${others.join(', ')}` : otherwise ? `; ${otherwise}` : ''
-  throw new CodedError('NotRunning', `Cannot find cluster "${name}": it is not running${hint}`)
+  throw new CodedError('NotRunning', `Cannot find cluster "${name}": it is not running${whyNotRunning(name)}${hint}`)
+}
+
+function whyNotRunning(name: string): string {
+  const starting = findStarting(name)
+  if (starting) return ` yet. Process ${starting.pid} is starting it: ${starting.step}`
+  const left = readRecord<Registration>(fileOf(name))
+  return left ? `. Its process ${left.pid} was killed or crashed, or the machine restarted` : ''
 }

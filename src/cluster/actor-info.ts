@@ -10,6 +10,8 @@ export interface ActorInfo {
   readonly state: ChildState
   /** True while an on-demand actor has no thread because it has no work. Its state is 'running'. */
   readonly dormant?: boolean
+  /** True while an injected fault pauses it. Its state is 'running'. */
+  readonly paused?: boolean
   /** Lasting problems that the actor reports, such as a stuck informer. Absent when there are none. */
   readonly problems?: readonly string[]
   /** One more than its restarts. */
@@ -64,6 +66,7 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
       : {}),
     ...(node.dormant ? { dormant: true, mailbox: 0, handled: 0, deadLetters: 0, heapBytes: 0, externalBytes: 0, load: 0 } : {}),
     ...(node.dormant && node.role === 'proxy' ? { details: dormantProxyDetails } : {}),
+    ...(health?.paused ? { paused: true } : {}),
     ...(health?.problems ? { problems: health.problems } : {}),
     ...(usage ? { load: usage.eventLoopUtilization, externalBytes: usage.externalBytes } : {}),
     ...(node.degraded ? { degraded: node.degraded } : {}),

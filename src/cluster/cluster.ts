@@ -10,6 +10,8 @@ import { chooseRuntime } from './drivers/runtime.js'
 import { clusterFederation, withHubOptions } from './federation.js'
 import { Lifecycle, type Started } from './lifecycle.js'
 import { type ClusterOptions, type ClusterSettings, resolveOptions, saysComponents, withComponents } from './options.js'
+import { statusOf } from './status/types.js'
+import { markStoreStarted } from './store-identity.js'
 import type { TestApi } from './testing/types.js'
 import { controllerNames } from './topology.js'
 import type { Cluster, Progress } from './types.js'
@@ -42,6 +44,8 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
     // The test API's code loads while the threads start.
     const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./testing/test-api.js')])
     const cluster = clusterOf(lifecycle, started, await createTestApi(started, manifests))
+    await markStoreStarted(started.dataDir)
+    signal?.throwIfAborted()
     internals.set(cluster, started)
     return cluster
   } catch (error) {
@@ -77,6 +81,7 @@ function clusterOf(lifecycle: Lifecycle, started: Started, testApi: TestApi & Pi
     get state() {
       return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state
     },
+    status: () => statusOf(lifecycle, async () => (await import('./status/cluster.js')).clusterProblems(started)),
     actors: () => describeActors(supervisor),
     crashes: () => started.journal.crashes.list(),
     kill: (name) => killActor(supervisor, name, () => started.traces.mark('fault', name, 'killed by request')),

@@ -52,6 +52,8 @@ export class Lifecycle {
   readonly #startFailed = new AbortController()
   readonly #running = new Set<string>()
   #apiServerCrashes = 0
+  #isFounding = false
+  #hasServed = false
   #dataDir: DataDir | undefined
   #loopback: LoopbackShare | undefined
   #actors: ActorSystem | undefined
@@ -91,6 +93,7 @@ export class Lifecycle {
     this.#settings = settings
     signal.throwIfAborted()
     const prepared = await prepare(settings, options, dataDir, warn)
+    this.#isFounding = prepared.surroundings.store?.founding === true
     signal.throwIfAborted()
     this.#progress({ step: 'certificates', done: 1, of: 1 })
     const actors = await createActorSystem({
@@ -167,7 +170,10 @@ export class Lifecycle {
         supervisor,
         accounts: !components?.controllersOff.includes('serviceaccount-controller'),
         signal,
-        onProgress: (step, done, of) => this.#progress({ step, done, of }),
+        onProgress: (step, done, of) => {
+          this.#hasServed = true
+          this.#progress({ step, done, of })
+        },
       },
       this.#startTimeoutMs(),
     )
@@ -178,6 +184,8 @@ export class Lifecycle {
     this.events.push(event)
     if (type === 'ended' && name === 'apiserver' && reason?.type === 'crashed' && ++this.#apiServerCrashes === apiServerCrashesMax)
       this.#startFailed.abort(new CodedError('StartFailed', `Cannot start the cluster: the API server crashes: ${reason.message}`))
+    if (type === 'ended' && this.#isFounding && name.startsWith('store-') && reason?.message.includes('ENOSPC'))
+      this.#startFailed.abort(new CodedError('DataDirUnusable', `Cannot start the cluster: ${name}: ${reason.message}`))
     if (type === 'ended' || type === 'removed') this.#running.delete(name)
     if (type === 'running')
       this.#progress({ step: 'actors', done: this.#running.add(name).size, of: this.#actors?.supervisor.names().length ?? 0 })
@@ -198,6 +206,8 @@ export class Lifecycle {
     await this.#actors?.close()
     await this.#runtime?.stop()
     this.#loopback?.release()
+    // The options of a first start that failed must not bind the next one. An external etcd has recorded this directory's keys.
+    if (!this.#hasServed && !this.#settings.externalEtcd) await this.#dataDir?.discardIfNew().catch(() => {})
     await this.#dataDir?.release()
     this.state = 'stopped'
     this.events.close()

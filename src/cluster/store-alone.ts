@@ -20,7 +20,7 @@ import { entryOf } from './entries.js'
 import { watchForLoss } from './lost-store.js'
 import { type ClusterOptions, resolveOptions } from './options.js'
 import type { EtcdAccess } from './pki.js'
-import { storeOf } from './store-identity.js'
+import { markStoreStarted, storeOf } from './store-identity.js'
 import { replicaNames, storeTree } from './topology.js'
 
 const optionNames = ['name', 'replicas', 'host', 'etcdPort', 'dataDir', 'raftProfile', 'hangMs', 'seed', 'signal', 'onLog'] as const
@@ -115,6 +115,7 @@ class StoreRun {
       throw lost ?? new CodedError('StartFailed', `Cannot start the store: ${messageOf(error)}${lastWords}`, { cause: error })
     })
     over.abort()
+    await markStoreStarted(dataDir)
     return {
       etcd: opening.access,
       dataDir: dataDir.path,

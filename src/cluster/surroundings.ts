@@ -35,7 +35,9 @@ export async function prepare(settings: ClusterSettings, options: ClusterOptions
   if ((await dataDir.readState())['federation'] && !options.federation)
     throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dataDir.path}": it holds a federation hub; add --federation`)
   const { name, host } = settings
-  const [pki, port] = await Promise.all([loadPki(settings, dataDir, warn), choosePort(settings, dataDir)])
+  // One after the other, so that nothing is still writing when a failed start cleans up.
+  const port = await choosePort(settings, dataDir)
+  const pki = await loadPki(settings, dataDir, warn)
   const morePorts = await probePorts(host, settings.port === 0 ? 0 : settings.port + 1, settings.apiServers - 1)
   const servers = urlsOf(host, [port, ...morePorts])
   const [server = ''] = servers

@@ -9,6 +9,7 @@ import type { ActorCrash } from './crashes.js'
 import type { JournalEntry, JournalQuery } from './journal.js'
 import type { EtcdAccess } from './pki.js'
 import type { ClusterRuntime } from './runtime-preference.js'
+import type { Status } from './status/types.js'
 import type { ClusterStore } from './store.js'
 import type { TestApi } from './testing/types.js'
 import type { TraceOptions, TraceRecording } from './trace-feed.js'
@@ -41,6 +42,8 @@ export interface Cluster extends TestApi, AsyncDisposable {
   readonly state: 'running' | 'degraded' | 'stopping' | 'stopped'
   /** Endpoints and credentials of the etcd API. Present only with the `etcdPort` option. */
   readonly etcd?: EtcdAccess
+  /** Checks the actors, store, API, disk and certificates, and names what keeps the cluster from working. Takes up to 35 s if a part is silent. */
+  status(): Promise<Status>
   /** Lists the actors with their state, restarts and resource use. */
   actors(): Promise<ActorInfo[]>
   /** The last 100 crashes that no kill or injected fault caused, oldest first. A healthy cluster has none. Also works after stop(). */

@@ -38,7 +38,9 @@ export interface JoinOptions extends NodeOptions, Pick<ClusterOptions, 'onLog'> 
 }
 
 /** A node that runs in this process. */
-export interface JoinedNode extends Pick<Cluster, 'state' | 'dataDir' | 'actors' | 'kill' | 'journal'>, AsyncDisposable {
+export interface JoinedNode
+  extends Pick<Cluster, 'state' | 'status' | 'dataDir' | 'actors' | 'crashes' | 'kill' | 'journal'>,
+    AsyncDisposable {
   readonly name: string
   /** The API server in use. */
   readonly server: string

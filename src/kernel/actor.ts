@@ -43,8 +43,9 @@ export interface ActorHealth {
   readonly waitingFor: Readonly<Record<string, number>>
   /** Heap in use; 0 where the stage cannot tell. */
   readonly heapBytes: number
-  /** What it reports through Context.problem(); absent when there is nothing. */
+  /** What it reports through Context.problem(), and the faults that block it; absent when there is nothing. */
   readonly problems?: readonly string[]
+  readonly paused?: boolean
 }
 
 export interface RunningActor {
@@ -436,6 +437,12 @@ class Actor implements RunningActor, SessionHost {
 
   health(): ActorHealth {
     const waiting = [...this.#open].filter((session) => session.pending > 0)
+    const cutOff = this.#faults.of('message').flatMap(({ type, peers }) => (type === 'cut' || type === 'clog' ? peers : []))
+    const problems = [
+      ...(this.#paused ? ['It is paused by an injected fault'] : []),
+      ...(cutOff.length > 0 ? [`An injected fault blocks its messages to ${cutOff.join(', ')}`] : []),
+      ...this.#problems.values(),
+    ]
     return {
       mailbox: this.#mailbox.size,
       handled: this.#handled,
@@ -443,7 +450,8 @@ class Actor implements RunningActor, SessionHost {
       deadLetters: this.#deadLetters.counts(),
       waitingFor: Object.fromEntries(waiting.map((session) => [session.peerName, session.pending])),
       heapBytes: 0,
-      ...(this.#problems.size > 0 ? { problems: [...this.#problems.values()] } : {}),
+      ...(problems.length > 0 ? { problems } : {}),
+      ...(this.#paused ? { paused: true } : {}),
     }
   }
 

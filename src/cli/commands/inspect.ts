@@ -1,21 +1,28 @@
 /** `troupe status`, `ps`, `kubeconfig`, `kill` and `down`: questions and orders to a cluster that runs. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isAlive, isSuspended } from '../../cluster/drivers/process-identity.js'
 import type { ActorInfo } from '../../index.js'
 import { type ClusterStatus, sendCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { megabytes, print, table } from '../output.js'
-import { find, registrationOf } from '../registry.js'
+import { find, findStarting, registrationOf, unregister } from '../registry.js'
+import { receiveText } from '../socket-client.js'
 
 export interface InspectOptions {
   readonly name: string
   readonly json?: boolean
+  readonly check?: boolean
 }
 
-export async function status({ name, json = false }: InspectOptions): Promise<number> {
+/** Longer than the cluster's own checks take when a part of it is silent. */
+const statusTimeoutMs = 45_000
+const crashesShownMax = 5
+
+export async function status({ name, json = false, check }: InspectOptions): Promise<number> {
   const { socket } = await registrationOf(name)
-  const found = await sendCommand<ClusterStatus>(socket, 'GET', '/status')
-  print(found, json, ({ state, server, kubeconfig, dataDir, etcd, pid, startedAt, actors, problems = [] }) =>
+  const found = JSON.parse(await receiveText(socket, { method: 'GET', path: '/status', timeoutMs: statusTimeoutMs })) as ClusterStatus
+  print(found, json, ({ state, server, kubeconfig, dataDir, etcd, pid, startedAt, actors, problems = [], crashes = [] }) =>
     [
       `Name         ${name}`,
       `State        ${state}`,
@@ -28,9 +35,13 @@ export async function status({ name, json = false }: InspectOptions): Promise<nu
       `Process      ${pid}, up ${Math.round((Date.now() - startedAt) / 1000)} s`,
       `Actors       ${actors.running} of ${actors.total} running, ${actors.restarts} restarts, ${actors.dormant ?? 0} dormant`,
       ...problems.map(({ actor, message }) => `Problem      ${actor}: ${message}`),
+      ...(crashes.length > crashesShownMax ? [`Crash        (${crashes.length - crashesShownMax} earlier ones are in --json)`] : []),
+      ...crashes
+        .slice(-crashesShownMax)
+        .map(({ at, actor, message }) => `Crash        ${new Date(at).toISOString()} ${actor}: ${message.split('\n')[0]}`),
     ].join('\n'),
   )
-  return exitCodes.ok
+  return check && (found.state !== 'running' || found.problems?.length) ? exitCodes.failed : exitCodes.ok
 }
 
 export async function ps({ name, json = false }: InspectOptions): Promise<number> {
@@ -75,10 +86,8 @@ export async function kill({ name }: InspectOptions, actor: string): Promise<num
 /** Stops a cluster and waits until its process is gone; nothing to do is success. */
 export async function down({ name }: InspectOptions): Promise<number> {
   const registration = await find(name)
-  if (!registration) {
-    process.stderr.write(`Cluster "${name}" is not running\n`)
-    return exitCodes.ok
-  }
+  if (!registration) return cancelStart(name)
+  if (isSuspended(registration.pid)) process.kill(registration.pid, 'SIGCONT')
   await sendCommand(registration.socket, 'POST', '/down')
   const alive = () => {
     try {
@@ -92,5 +101,18 @@ export async function down({ name }: InspectOptions): Promise<number> {
   const outlivesCluster = name.endsWith(`.${registration.pid}`)
   while (outlivesCluster ? await find(name) : alive()) await sleep(20)
   process.stderr.write(`Cluster "${name}" is down\n`)
+  return exitCodes.ok
+}
+
+/** Ends a start that is in progress, and forgets a process that was killed. */
+async function cancelStart(name: string): Promise<number> {
+  const starting = findStarting(name)
+  if (starting) {
+    process.kill(starting.pid, 'SIGTERM')
+    if (isSuspended(starting.pid)) process.kill(starting.pid, 'SIGCONT')
+    while (isAlive(starting.pid, starting.processStart)) await sleep(20)
+  }
+  if (!(await find(name))) await unregister(name).catch(() => {})
+  process.stderr.write(`Cluster "${name}" is ${starting ? 'down' : 'not running'}\n`)
   return exitCodes.ok
 }

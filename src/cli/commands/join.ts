@@ -1,13 +1,14 @@
 /** `troupe join` and `troupe leave`. */
 import { CodedError } from '../../base/errors.js'
 import { type JoinedNode, type JoinOptions, joinCluster, leaveCluster } from '../../join/drivers/join.js'
+import { storedNodeName } from '../../join/drivers/lifecycle.js'
 import { defaultNodeName } from '../../join/drivers/settings.js'
 import { componentOptions } from '../cluster-options.js'
 import { serveCommands } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
-import { commandSocket, defaultDataDir, find, register, unregister } from '../registry.js'
+import { commandSocket, defaultDataDir, find, noteStarting, register, unregister } from '../registry.js'
 
 interface JoinFlags extends JoinOptions {
   readonly kubeletArg: readonly string[]
@@ -24,6 +25,8 @@ export async function join(flags: JoinFlags, servers: string | undefined): Promi
   const { kubeletArg, timeout, json = false, quiet, verbose, ...options } = flags
   const { signal, stopped } = onInterrupt()
   const { kubelet } = await componentOptions({ kubeletArg }, {})
+  const name = options.nodeName ?? (await storedNodeName(dataDirOf(options))) ?? defaultNodeName()
+  let isStarting = true
   const node = await joinCluster({
     ...options,
     ...(servers !== undefined && { server: servers.split(',') }),
@@ -32,9 +35,13 @@ export async function join(flags: JoinFlags, servers: string | undefined): Promi
     dataDir: dataDirOf(options),
     signal,
     onLog({ level, actor, message, fields }) {
+      if (isStarting && actor === 'node' && level === 'info') noteStarting(name, message)
       if (verbose || level === 'warn' || level === 'error' || (!quiet && actor === 'node' && level === 'info'))
         process.stderr.write(`${actor === 'node' ? '' : `${actor}: `}${message}${fields ? ` ${JSON.stringify(fields)}` : ''}\n`)
     },
+  }).finally(() => {
+    isStarting = false
+    noteStarting(name, undefined)
   })
   return serve(node, stopped, json).finally(node.stop)
 }

@@ -1,6 +1,6 @@
 /** `troupe store`, of a cluster that does not run: verify, dump, defrag, snapshot save, restore and status read and write its files. */
 import { createReadStream } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { writeSnapshot } from '../../cluster/drivers/backup-files.js'
@@ -19,6 +19,8 @@ interface Point {
   readonly time?: number
 }
 
+const isReplica = (name: string): boolean => /^store-\d+$/.test(name)
+
 /** What a state is, for people and for comparing it with another. */
 function describe({ state, marker }: StateCopy) {
   const { revision, compactRevision, keys, hash, bytes } = state.keyspace
@@ -30,7 +32,7 @@ async function withStore<T>(dir: string, work: (names: readonly string[]) => Pro
   const names = await readdir(dir).catch((error) => {
     throw new CodedError('FileUnusable', `Cannot read "${dir}": ${messageOf(error)}`)
   })
-  const replicas = names.filter((name) => /^store-\d+$/.test(name)).sort()
+  const replicas = names.filter(isReplica).sort()
   if (replicas.length === 0) throw new CodedError('FileUnusable', `Cannot read "${dir}": the directory contains no store`)
   const dataDir = await openDataDir(dir)
   try {
@@ -165,6 +167,8 @@ interface RestoreOptions {
   readonly dataDir: string
   readonly replicas: number
   readonly revision?: number
+  /** A start follows. Until one succeeds, the same restore may be repeated, and does nothing. */
+  readonly startsNext?: boolean
 }
 
 export async function restore(options: RestoreOptions, file: string): Promise<number> {
@@ -173,24 +177,44 @@ export async function restore(options: RestoreOptions, file: string): Promise<nu
 }
 
 /** Writes the replicas of a new cluster that begins with a snapshot. Throws 'NotEmpty' where there is a store. */
-export async function restoreFile(file: string, { dataDir, replicas, revision }: RestoreOptions): Promise<void> {
+export async function restoreFile(file: string, { dataDir, replicas, revision, startsNext }: RestoreOptions): Promise<void> {
   if (![1, 3, 5].includes(replicas)) throw new CodedError('InvalidOption', `Cannot restore: --replicas must be 1, 3 or 5, got ${replicas}`)
   const whole = await readFile(file)
   const copy = { state: revision === undefined ? whole.state : stateAt(whole.state, revision), marker: whole.marker }
   const dir = resolve(dataDir)
-  const there = await readdir(dir).catch(() => [] as string[])
-  if (there.some((name) => /^store-\d+$/.test(name)))
-    throw new CodedError('NotEmpty', `Cannot restore to "${dir}": the directory already contains a store`)
-  const opened = await openDataDir(dir)
+  const notEmpty = new CodedError('NotEmpty', `Cannot restore to "${dir}": the directory already contains a store`)
+  const opened = await openDataDir(dir).catch(async (error: unknown) => {
+    throw (await readdir(dir).catch(() => [])).some(isReplica) ? notEmpty : error
+  })
   try {
-    for (let place = 1; place <= replicas; place++) {
-      const disk = await openDisk(join(dir, `store-${place}`))
-      await writeReplica(disk, copy, place, replicas)
-      await disk.close()
+    const { restoring, restored, ...state } = await opened.readState()
+    const id = JSON.stringify({ ...describe(copy), replicas })
+    if (!restoring && (await opened.hasStore())) {
+      if (startsNext && restored === id) return void process.stderr.write(`This snapshot is already restored to "${dir}"\n`)
+      throw notEmpty
     }
+    await removeReplicas(dir)
+    await opened.writeState({ ...state, restoring: true })
+    await writeReplicas(dir, copy, replicas).catch(async (error: unknown) => {
+      await removeReplicas(dir)
+      await opened.writeState(state)
+      throw error
+    })
+    await opened.writeState({ ...state, ...(startsNext && { restored: id }) })
   } finally {
     await opened.release()
   }
   const { revision: at, keys } = copy.state.keyspace
   process.stderr.write(`Restored revision ${at} with ${keys} keys to "${dir}"\n`)
+}
+
+async function writeReplicas(dir: string, copy: StateCopy, replicas: number): Promise<void> {
+  for (let place = 1; place <= replicas; place++) {
+    const disk = await openDisk(join(dir, `store-${place}`))
+    await writeReplica(disk, copy, place, replicas).finally(() => disk.close())
+  }
+}
+
+async function removeReplicas(dir: string): Promise<void> {
+  for (const name of await readdir(dir)) if (isReplica(name)) await rm(join(dir, name), { recursive: true })
 }

@@ -1,22 +1,20 @@
 /** `troupe up`: starts a cluster and keeps it up until it is told to stop; or runs one command on a fresh one. */
 
 import { spawn } from 'node:child_process'
-import { closeSync, openSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ConfigFile } from '../../cluster/arguments/config-file.js'
-import { makeDirectory } from '../../cluster/drivers/data-dir.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
 import { type AddonFlags, addonOptions } from '../addon-options.js'
 import { type ComponentWords, componentOptions, readConfig } from '../cluster-options.js'
 import { serveCommands } from '../command-socket.js'
+import { type Launcher, launcherOfThisProcess, startDetached } from '../detach.js'
 import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
 import { createProgressView } from '../progress.js'
-import { commandSocket, defaultDataDir, find, type Registration, register, unregister } from '../registry.js'
+import { commandSocket, defaultDataDir, find, noteStarting, type Registration, register, unregister } from '../registry.js'
 import { runtimeBanner } from '../runtime-banner.js'
 
 export interface UpOptions extends ComponentWords, AddonFlags {
@@ -58,15 +56,6 @@ export interface UpOptions extends ComponentWords, AddonFlags {
   readonly verbose?: boolean
 }
 
-/** Tells the process that detach() starts that it is the one: its command line is the same, in whatever form -d was given. */
-const detachedVariable = 'TROUPE_DETACHED'
-
-/**
- * glibc takes large buffers from the system and gives them back, until the first one is freed: from then on it keeps all that are no larger, and
- * each actor that dies leaves holes behind. A number of our own, the one it begins with, keeps it from that. It reads it when a process begins.
- */
-const allocation = { MALLOC_MMAP_THRESHOLD_: '131072' }
-
 /** Runs the command; the promise is its exit code. */
 export async function up(given: UpOptions, command: readonly string[]): Promise<number> {
   const options = given.config === undefined ? given : await withConfigFile(given)
@@ -85,13 +74,16 @@ export async function up(given: UpOptions, command: readonly string[]): Promise<
     announce(running, options)
     return exitCodes.ok
   }
-  const detached = process.env[detachedVariable] !== undefined
-  delete process.env[detachedVariable]
-  if (options.restore !== undefined && !detached) {
+  const launcher = launcherOfThisProcess()
+  if (options.restore !== undefined && !launcher) {
     const { restoreFile } = await import('./store-files.js')
-    await restoreFile(options.restore, { dataDir: options.dataDir ?? defaultDataDir(options.name), replicas: 3 })
+    await restoreFile(options.restore, { dataDir: options.dataDir ?? defaultDataDir(options.name), replicas: 3, startsNext: true })
   }
-  return options.detach && !detached ? detach(options) : foreground(options)
+  if (!launcher) return options.detach ? detach(options) : foreground(options)
+  return foreground(options, launcher).catch(async (error: unknown) => {
+    await launcher.failed(messageOf(error))
+    throw error
+  })
 }
 
 /** The file's options where the command line says nothing. */
@@ -198,9 +190,19 @@ async function publish(
   return { registration, withdraw: () => unregister(entry.name).then(commands.close) }
 }
 
-async function foreground(options: UpOptions): Promise<number> {
+async function foreground(options: UpOptions, launcher?: Launcher): Promise<number> {
   const startedAt = Date.now()
-  const { cluster, stopped } = await start(options, false)
+  noteStarting(options.name, 'waiting for the cluster to be ready')
+  try {
+    const { cluster, stopped } = await start(options, false)
+    launcher?.started()
+    return await serve(options, cluster, startedAt, stopped).finally(cluster.stop)
+  } finally {
+    noteStarting(options.name, undefined)
+  }
+}
+
+async function serve(options: UpOptions, cluster: Cluster, startedAt: number, stopped: Promise<number>): Promise<number> {
   let askedDown: () => void = () => {}
   const down = new Promise<number>((resolve) => {
     askedDown = () => resolve(exitCodes.ok)
@@ -210,11 +212,11 @@ async function foreground(options: UpOptions): Promise<number> {
     { name: options.name, ephemeral: options.ephemeral === true, startedAt },
     askedDown,
   )
+  noteStarting(options.name, undefined)
   announce(registration, options)
   const code = await Promise.race([stopped, down])
   process.stderr.write(`Stopping cluster "${options.name}"\n`)
   await withdraw()
-  await cluster.stop()
   return code
 }
 
@@ -249,41 +251,14 @@ function announce(registration: Registration, options: UpOptions): void {
   )
 }
 
-async function openLog(path: string): Promise<number> {
-  try {
-    await makeDirectory(dirname(path))
-    return openSync(path, 'w', 0o600)
-  } catch (error) {
-    throw new CodedError('DataDirUnusable', `Cannot write the log "${path}": ${messageOf(error)}`, { cause: error })
-  }
-}
-
-/** Starts this very command again in a session of its own, and waits until that one says it is up. */
 async function detach(options: UpOptions): Promise<number> {
-  const logPath = join(options.dataDir ? `${options.dataDir}.log` : defaultDataDir(`${options.name}.log`), 'up.log')
-  const log = await openLog(logPath)
-  const env = { ...allocation, ...process.env, [detachedVariable]: '1' }
-  const child = spawn(process.execPath, process.argv.slice(1), { detached: true, stdio: ['ignore', log, log], env })
-  closeSync(log)
-  let exited: number | undefined
-  child.once('exit', (code) => {
-    exited = code ?? exitCodes.failed
-  })
-  child.unref()
   const view = createProgressView(process.stderr, options.quiet === true)
-  for (;;) {
-    const registration = await find(options.name)
-    if (registration?.pid === child.pid) {
-      view.end(`Cluster "${options.name}" is up in the background, process ${child.pid}`)
-      announce(registration as Registration, options)
-      return exitCodes.ok
-    }
-    if (exited !== undefined) {
-      process.stderr.write(readFileSync(logPath, 'utf8'))
-      return exited
-    }
-    await sleep(25)
-  }
+  const logPath = join(options.dataDir ? `${options.dataDir}.log` : defaultDataDir(`${options.name}.log`), 'up.log')
+  const outcome = await startDetached(options.name, logPath)
+  if (typeof outcome === 'number') return outcome
+  view.end(`Cluster "${options.name}" is up in the background, process ${outcome.pid}`)
+  announce(outcome, options)
+  return exitCodes.ok
 }
 
 /** A fresh ephemeral cluster for the life of one command, which finds it through KUBECONFIG and TROUPE_CLUSTER. */

@@ -6,10 +6,11 @@ export function addInspect(program: Command, run: Run): void {
   const inspecting = (verb: 'down' | 'status' | 'ps' | 'kubeconfig', description: string) => {
     const command = program.command(verb).description(description).addOption(clusterName())
     if (verb === 'status' || verb === 'ps') command.option('--json', 'Print JSON')
+    if (verb === 'status') command.option('--check', 'Exit with 1 if there is a problem')
     command.action((options) => run(async () => (await import('../commands/inspect.js'))[verb](options)))
   }
   inspecting('down', 'Stop a cluster and wait for it to exit; succeeds if it is not running')
-  inspecting('status', 'Show the state and addresses of a cluster')
+  inspecting('status', 'Show the state, addresses and problems of a cluster or joined node')
   inspecting('ps', 'List actors with their state, restarts and resource use')
   inspecting('kubeconfig', 'Print the administrator kubeconfig')
   const journal = (verb: string, description: string, kind?: 'event') =>

@@ -11,7 +11,7 @@
  *   version         format of all this: 1
  */
 
-import { chmod, mkdir, mkdtemp, readdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -27,11 +27,16 @@ export interface DataDir {
   /** Small facts that outlive a run, as JSON. */
   readState(): Promise<Record<string, unknown>>
   writeState(state: Record<string, unknown>): Promise<void>
+  /** Removes what was written since it was opened, if it was empty then. For a first start that has failed. */
+  discardIfNew(): Promise<void>
   /** Gives the directory free; an ephemeral one is removed. */
   release(): Promise<void>
 }
 
 const formatVersion = '1'
+/** What a start writes before the API serves. Other entries may be the user's. */
+const ownEntry =
+  /^(store-\d+|(pki|front-proxy|etcd)(\.new)?|(kubeconfig|state\.json)(\.\d+\.new)?|addons|nodes|network|runtime(\.sock.*)?)$/
 
 /**
  * Opens or makes a data directory and locks it. Throws 'DataDirInUse' when a living process has it, 'DataDirUnusable'
@@ -41,14 +46,17 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
   const ephemeral = path === undefined
   const dir = ephemeral ? await mkdtemp(join(tmpdir(), 'troupe-')) : resolve(path)
   let lock: DirectoryLock | undefined
+  let isNew = false
   try {
     await makeDirectory(dir)
     await checkContents(dir)
     lock = await lockDirectory(dir)
-    await writeWhole(join(dir, 'version'), `${formatVersion}\n`)
+    isNew = !(await readdir(dir)).includes('version')
+    if (isNew) await writeWhole(join(dir, 'version'), `${formatVersion}\n`, { flush: !ephemeral })
     await (ephemeral ? markTemporary(dir) : markPermanent(dir))
   } catch (error) {
     lock?.release()
+    if (ephemeral) await removeTree(dir)
     if (error instanceof CodedError) throw error
     throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dir}": ${messageOf(error)}`, {
       cause: error,
@@ -69,7 +77,14 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
         return {}
       }
     },
-    writeState: (state) => writeWhole(statePath, `${JSON.stringify(state)}\n`),
+    writeState: (state) => writeWhole(statePath, `${JSON.stringify(state)}\n`, { flush: !ephemeral }),
+    async discardIfNew() {
+      if (!isNew || ephemeral) return
+      // In this order, a discard that is cut short leaves what an interrupted start would.
+      await rm(join(dir, 'kubeconfig'), { force: true })
+      for (const name of (await readdir(dir)).sort().reverse()) if (ownEntry.test(name)) await removeTree(join(dir, name))
+      if ((await readdir(dir)).every((name) => name === 'version' || isLockFile(dir, name))) await rm(join(dir, 'version'))
+    },
     async release() {
       await sweeping
       try {
@@ -96,10 +111,9 @@ export async function makeDirectory(dir: string): Promise<void> {
 }
 
 async function checkContents(dir: string): Promise<void> {
-  const names = (await readdir(dir)).filter((name) => !isLockFile(dir, name))
+  const names = (await readdir(dir)).filter((name) => !isLockFile(dir, name) && !/^version\.\d+\.new$/.test(name))
   if (names.length === 0) return
   const version = await readFile(join(dir, 'version'), 'utf8').catch(() => undefined)
-  // A start that was cut short before its first fact was written leaves nothing but empty folders or the lock.
   if (version === undefined)
     throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dir}": it is not empty and holds no cluster`, {
       details: { path: dir },
@@ -115,10 +129,15 @@ async function checkContents(dir: string): Promise<void> {
 }
 
 /** Writes a file so that readers see the old or the new whole of it, 0600. */
-export async function writeWhole(path: string, text: string): Promise<void> {
+export async function writeWhole(path: string, text: string, { flush = false } = {}): Promise<void> {
   await mkdir(dirname(path), { recursive: true })
   const aside = `${path}.${process.pid}.new`
-  await writeFile(aside, text, { mode: 0o600 })
-  await chmod(aside, 0o600)
-  await rename(aside, path)
+  try {
+    await writeFile(aside, text, { mode: 0o600, flush })
+    await chmod(aside, 0o600)
+    await rename(aside, path)
+  } catch (error) {
+    await rm(aside, { force: true }).catch(() => {})
+    throw error
+  }
 }

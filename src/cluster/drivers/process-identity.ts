@@ -20,6 +20,9 @@ function statOf(pid: number): string[] {
 /** Clock ticks between boot and the start of the process, or '' where that is unknown. */
 export const startOf = (pid: number): string => statOf(pid)[19] ?? ''
 
+/** Whether a signal such as SIGSTOP has stopped the process. False where that is unknown. */
+export const isSuspended = (pid: number): boolean => statOf(pid)[0] === 'T'
+
 /** The boot and the PID namespace in which this process's pids are valid, as one word. It is '' where that is unknown. */
 export const pidScope = (): string => readProc('sys/kernel/random/boot_id').trim() + orEmpty(() => readlinkSync('/proc/self/ns/pid'))
 

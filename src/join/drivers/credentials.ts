@@ -46,6 +46,14 @@ export class Credentials {
     this.transport = createHttpTransport(connection)
   }
 
+  get servers(): readonly string[] {
+    return this.#connection.server
+  }
+
+  get certificates(): Readonly<Record<string, string>> {
+    return { CA: this.#connection.ca, client: this.#connection.cert, serving: this.#serving }
+  }
+
   /** Adds the serving certificate and the other API servers, and writes the files. */
   async complete(isRestart: boolean, signal: AbortSignal): Promise<void> {
     const readValid = async () => {

@@ -6,6 +6,7 @@ import { ApiError } from '../../api/meta/status.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { describeActors, killActor } from '../../cluster/actor-info.js'
 import { openDataDir } from '../../cluster/drivers/data-dir.js'
+import { statusOf } from '../../cluster/status/types.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { requireRealTimers } from '../../kernel/thread/real-time.js'
 import type { JoinedNode, JoinOptions } from '../types.js'
@@ -13,6 +14,7 @@ import { kubeconfigIn } from './credentials.js'
 import { resetHost } from './host.js'
 import { NodeLifecycle, readStoredNode, type StartedNode } from './lifecycle.js'
 import { checkJoinOptions } from './settings.js'
+import { joinedNodeProblems } from './status.js'
 
 export type { JoinedNode, JoinOptions } from '../types.js'
 
@@ -38,7 +40,9 @@ export async function joinCluster(options: JoinOptions = {}): Promise<JoinedNode
   }
 }
 
-function nodeOf(lifecycle: NodeLifecycle, { plan, supervisor, credentials }: StartedNode): JoinedNode {
+function nodeOf(lifecycle: NodeLifecycle, started: StartedNode): JoinedNode {
+  const { plan, supervisor, credentials } = started
+  const crashes = () => lifecycle.journal.crashes.list()
   const { settings, nodeIp, podCidr, dataDir } = plan
   return {
     name: settings.name,
@@ -52,6 +56,8 @@ function nodeOf(lifecycle: NodeLifecycle, { plan, supervisor, credentials }: Sta
     get state() {
       return lifecycle.state === 'running' && supervisor.tree().state === 'degraded' ? 'degraded' : lifecycle.state
     },
+    status: () => statusOf(lifecycle, () => joinedNodeProblems(started, crashes())),
+    crashes,
     actors: () => describeActors(supervisor),
     kill: (name) => killActor(supervisor, name),
     journal: (query) => lifecycle.journal.read(query),

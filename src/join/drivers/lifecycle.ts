@@ -1,6 +1,6 @@
 /** The order in which a node starts and stops. A node may not delete its Node, so every check comes before that is created. */
 import { randomBytes } from 'node:crypto'
-import { rm } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
@@ -41,6 +41,12 @@ export async function readStoredNode(dataDir: DataDir): Promise<StoredNode | und
     throw new CodedError('DataDirUnusable', `the data directory ${dataDir.path} belongs to a control plane`)
   return node as StoredNode | undefined
 }
+
+/** Reads it without locking the directory. */
+export const storedNodeName = (dataDir: string): Promise<string | undefined> =>
+  readFile(join(dataDir, 'state.json'), 'utf8')
+    .then((text) => (JSON.parse(text) as { node?: StoredNode }).node?.options.nodeName)
+    .catch(() => undefined)
 
 function isTransient(error: unknown): boolean {
   if (error instanceof ApiError) return (error.status.code ?? 0) >= 500 || error.status.code === 429

@@ -25,6 +25,7 @@ const renewMs = 10_000
 const statusMs = 10_000
 const reportMs = 300_000
 const maxImages = 50
+const runtimeSilenceMs = 15_000
 
 export interface NodeRegistration {
   /** As last seen or written. */
@@ -68,7 +69,7 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
     while (!context.signal.aborted) {
       if (wake.signal.aborted) wake = new AbortController()
       try {
-        const { problem, images, ...seen } = await inspectRuntime(parts.runtime)
+        const { problem, images, ...seen } = await checkRuntime(parts)
         // A runtime that is down leaves the node's capacity as it was.
         info = seen.info ?? info
         node = await ensureNode(parts, info)
@@ -117,6 +118,17 @@ export function keepNodeRegistered(parts: RegistrationParts): NodeRegistration {
     }
   }
   return { node: () => node, runtimeInfo: () => info, reread, registered, refresh: () => wake.abort() }
+}
+
+/** Also reports a failed or silent runtime as the actor's problem, which is visible without the API. */
+async function checkRuntime({ context, config, runtime }: RegistrationParts): ReturnType<typeof inspectRuntime> {
+  const reportSilence = () =>
+    context.problem?.('runtime', `The container runtime has not responded for ${runtimeSilenceMs / 1000} s or more`)
+  const timer = config.runtime === 'sim' ? undefined : context.clock.after(runtimeSilenceMs, reportSilence)
+  const found = await inspectRuntime(runtime)
+  timer?.cancel()
+  context.problem?.('runtime', found.problem)
+  return found
 }
 
 async function inspectRuntime(runtime: Runtime): Promise<{ info?: RuntimeInfo; images?: NodeStatus['images']; problem?: string }> {

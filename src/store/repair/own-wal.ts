@@ -17,8 +17,9 @@ export async function openOwnWal(
 ): Promise<{ readonly wal: Wal; readonly state: WalState }> {
   const options = { replica: id, cluster, segmentBytesMax }
   const contents = await contentsOf(disk)
-  if (contents === 'log') return openWal(disk, options)
   const isFirstStart = founding && context.self.incarnation === 1
+  // An interrupted first start can leave a log file with nothing in it.
+  if (contents === 'log') return openWal(disk, isFirstStart ? { ...options, member: id } : options)
   if (contents === 'empty' && (isFirstStart || peers.length === 1)) return openWal(disk, { ...options, member: id })
   const why = contents === 'empty' ? 'its disk is empty' : 'its data was lost, or was damaged and moved aside'
   throw new CodedError('LogMissing', `Cannot open the log: ${why}`, { details: { state: contents } })

@@ -1,0 +1,77 @@
+/** `troupe up --detach`: the command that waits, and the background process that runs the cluster. */
+import { spawn } from 'node:child_process'
+import { closeSync, openSync, readFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { CodedError, messageOf } from '../base/errors.js'
+import { makeDirectory } from '../cluster/drivers/data-dir.js'
+import { exitCodes } from './exit-codes.js'
+import { onInterrupt } from './interrupt.js'
+import { find, type Registration } from './registry.js'
+
+/** Marks the background process, whose command line is the same. */
+const detachedVariable = 'TROUPE_DETACHED'
+
+/**
+ * Once glibc has freed a large buffer, it keeps all that are no larger, and each actor that dies leaves holes behind. A fixed threshold
+ * prevents that. glibc reads it when a process begins.
+ */
+const allocation = { MALLOC_MMAP_THRESHOLD_: '131072' }
+
+async function openLog(path: string): Promise<number> {
+  try {
+    await makeDirectory(dirname(path))
+    return openSync(path, 'w', 0o600)
+  } catch (error) {
+    throw new CodedError('DataDirUnusable', `Cannot write the log "${path}": ${messageOf(error)}`, { cause: error })
+  }
+}
+
+/** Runs this command again in its own session. Resolves when its cluster is up, or with an exit code after printing why it is not. */
+export async function startDetached(name: string, logPath: string): Promise<Registration | number> {
+  const log = await openLog(logPath)
+  const { signal } = onInterrupt()
+  const env = { ...allocation, ...process.env, [detachedVariable]: '1' }
+  const child = spawn(process.execPath, process.argv.slice(1), { detached: true, stdio: ['ignore', log, log, 'ipc'], env })
+  closeSync(log)
+  signal.addEventListener('abort', () => child.kill('SIGTERM'))
+  let exitCode: number | undefined
+  let cause: string | undefined
+  child.on('message', (message) => (cause = String(message)))
+  child.once('close', (code, killedBy) => {
+    exitCode = code || exitCodes.failed
+    if (killedBy) cause ??= `Cannot start the cluster: its process was ended by ${killedBy}`
+    else if (code === 0 || signal.aborted) cause ??= 'Cannot start the cluster: aborted'
+  })
+  while (exitCode === undefined) {
+    const registration = await find(name)
+    if (registration && registration.pid === child.pid && !signal.aborted) return registration
+    await sleep(25)
+  }
+  // On a full disk, the log lacks the cause.
+  const logged = readFileSync(logPath, 'utf8')
+  process.stderr.write(cause === undefined || logged.includes(cause) ? logged : `${logged}troupe: ${cause}\n`)
+  return exitCode
+}
+
+/** The command that waits for this background process. */
+export interface Launcher {
+  /** From now on, this process outlives it. */
+  started(): void
+  failed(cause: string): Promise<void>
+}
+
+/** Undefined unless this is the background process. A launcher that dies during the start takes this process with it. */
+export function launcherOfThisProcess(): Launcher | undefined {
+  if (process.env[detachedVariable] === undefined) return undefined
+  delete process.env[detachedVariable]
+  // A log that cannot be written must not end the cluster.
+  for (const stream of [process.stdout, process.stderr]) stream.removeAllListeners('error').on('error', () => {})
+  const interrupt = (): void => void process.kill(process.pid, 'SIGTERM')
+  if (process.connected === false) interrupt()
+  process.once('disconnect', interrupt)
+  return {
+    started: () => void process.off('disconnect', interrupt),
+    failed: (cause) => new Promise((resolve) => (process.connected ? process.send?.(cause, () => resolve()) : resolve())),
+  }
+}
