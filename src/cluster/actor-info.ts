@@ -34,9 +34,6 @@ export interface ActorInfo {
   readonly details?: unknown
 }
 
-/** A proxy always has these fields. Without a thread it serves no address. */
-const dormantProxyDetails = { shared: false, listening: 0, connections: 0 }
-
 /** One entry for each actor, in the order of the tree. */
 export async function describeActors(supervisor: Supervisor | undefined): Promise<ActorInfo[]> {
   if (!supervisor) return []
@@ -52,7 +49,11 @@ export async function describeActors(supervisor: Supervisor | undefined): Promis
 async function describe(node: TreeNode, path: readonly string[], supervisor: Supervisor): Promise<ActorInfo> {
   const incarnation = node.state === 'running' ? supervisor.incarnation(node.name) : undefined
   // An actor that is busy or dying must not keep the others from being shown.
-  const [health, details] = await Promise.all([incarnation?.health().catch(() => undefined), incarnation?.inspect().catch(() => undefined)])
+  const [health, inspected] = await Promise.all([
+    incarnation?.health().catch(() => undefined),
+    incarnation?.inspect().catch(() => undefined),
+  ])
+  const details = node.dormant ? dormantDetails(node) : inspected
   const usage = incarnation?.usage()
   return {
     name: node.name,
@@ -65,7 +66,6 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
       ? { mailbox: health.mailbox, handled: health.handled, deadLetters: sum(health.deadLetters), heapBytes: health.heapBytes }
       : {}),
     ...(node.dormant ? { dormant: true, mailbox: 0, handled: 0, deadLetters: 0, heapBytes: 0, externalBytes: 0, load: 0 } : {}),
-    ...(node.dormant && node.role === 'proxy' ? { details: dormantProxyDetails } : {}),
     ...(health?.paused ? { paused: true } : {}),
     ...(health?.problems ? { problems: health.problems } : {}),
     ...(usage ? { load: usage.eventLoopUtilization, externalBytes: usage.externalBytes } : {}),
@@ -73,6 +73,12 @@ async function describe(node: TreeNode, path: readonly string[], supervisor: Sup
     ...(node.lastExit ? { lastExit: `${node.lastExit.type}: ${node.lastExit.message}` } : {}),
     ...(details === undefined || details === null ? {} : { details }),
   }
+}
+
+/** Proxies and controllers always have these fields. Without a thread they serve no address and hold no cache. */
+function dormantDetails({ role, name }: TreeNode): unknown {
+  if (role === 'proxy') return { shared: false, listening: 0, connections: 0 }
+  return role === 'controller' ? { controller: name, queue: 0, caches: [] } : undefined
 }
 
 function sum(counts: Readonly<Record<string, number>>): number {

@@ -10,6 +10,11 @@ const untilRestarted = (name) =>
     return found.restarts === 1 && found.state === 'running' && found
   })
 
+t.test('a dormant proxy or controller has the details that programs read from an active one', async (t) => {
+  t.has(await actor('proxy-node-1'), { dormant: true, details: { shared: false, listening: 0, connections: 0 } })
+  t.has(await actor('cronjob-controller'), { dormant: true, details: { controller: 'cronjob-controller', queue: 0, caches: [] } })
+})
+
 t.test('a kill or a fault activates a dormant controller and restarts it alone', async (t) => {
   t.match(await actor('cronjob-controller'), { state: 'running', dormant: true, incarnation: 1, restarts: 0 })
   await cluster.kill('statefulset-controller')
