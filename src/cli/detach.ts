@@ -1,6 +1,6 @@
 /** `troupe up --detach`: the command that waits, and the background process that runs the cluster. */
 import { spawn } from 'node:child_process'
-import { closeSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync, renameSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CodedError, messageOf } from '../base/errors.js'
@@ -21,6 +21,8 @@ const allocation = { MALLOC_MMAP_THRESHOLD_: '131072' }
 async function openLog(path: string): Promise<number> {
   try {
     await makeDirectory(dirname(path))
+    // A cluster that runs under another name may still be writing to it.
+    if (existsSync(path)) renameSync(path, `${path}.1`)
     return openSync(path, 'w', 0o600)
   } catch (error) {
     throw new CodedError('DataDirUnusable', `Cannot write the log "${path}": ${messageOf(error)}`, { cause: error })
@@ -45,7 +47,14 @@ export async function startDetached(name: string, logPath: string): Promise<Regi
   })
   while (exitCode === undefined) {
     const registration = await find(name)
-    if (registration && registration.pid === child.pid && !signal.aborted) return registration
+    if (registration && registration.pid === child.pid && !signal.aborted) {
+      process.stderr.write(
+        readFileSync(logPath, 'utf8')
+          .match(/^Warning: .*\n/gm)
+          ?.join('') ?? '',
+      )
+      return registration
+    }
     await sleep(25)
   }
   // On a full disk, the log lacks the cause.

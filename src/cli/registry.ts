@@ -3,13 +3,15 @@
  * runs it. A file whose process is gone tells only that the process did not shut down.
  */
 
-import { randomUUID } from 'node:crypto'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { randomBytes, randomUUID } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdir, readdir } from 'node:fs/promises'
 import { homedir, tmpdir, userInfo } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '../base/errors.js'
-import { isAlive, isSuspended, startOf } from '../cluster/drivers/process-identity.js'
+import { isHeldBy, isListening } from '../cluster/drivers/directory-lock.js'
+import { isAlive, isSuspended, pidScope, startOf } from '../cluster/drivers/process-identity.js'
 import type { ClusterRuntime } from '../index.js'
 
 export interface Registration {
@@ -41,39 +43,95 @@ export function defaultDataDir(name: string): string {
 export async function commandSocket(name: string): Promise<string> {
   // All users share the namespace of pipes, so the name must be unpredictable.
   if (process.platform === 'win32') return `\\\\.\\pipe\\troupe-${name}-${randomUUID()}`
-  const dir = join(tmpdir(), `troupe-${userInfo().uid}`)
-  await mkdir(dir, { recursive: true, mode: 0o700 })
-  return join(dir, `${name}-${process.pid}.sock`)
+  // Containers that share the directory can have the same pid.
+  const file = join(`troupe-${userInfo().uid}`, `${name}-${randomBytes(3).toString('hex')}.sock`)
+  const path = join(Buffer.byteLength(join(tmpdir(), file)) <= 103 ? tmpdir() : '/tmp', file)
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+  return path
+}
+
+/** The file with only this cluster's credentials. `kubeconfig` may be a user's file, whose current context is another cluster. */
+export function ownKubeconfigOf({ dataDir, kubeconfig }: Registration): string {
+  const own = join(dataDir, 'kubeconfig')
+  return existsSync(own) ? own : kubeconfig
+}
+
+/** Older versions recorded no `scope`, and the oldest no `processStart`. */
+interface Identity {
+  readonly pid: number
+  readonly processStart?: string
+  readonly scope?: string
+}
+
+const ownIdentity = (): Required<Identity> => ({ pid: process.pid, processStart: startOf(process.pid), scope: pidScope() })
+const isOwn = ({ pid, processStart, scope }: Identity): boolean => isDeepStrictEqual({ pid, processStart, scope }, ownIdentity())
+
+/** Whether its pid, in this PID namespace, can be the recorded process. */
+const isHere = ({ pid, processStart = '', scope = pidScope() }: Identity): boolean => scope === pidScope() && isAlive(pid, processStart)
+
+/** A start time proves a pid. Without one, or from another PID namespace, the process must show itself by its socket or its lock. */
+async function isRunning(record: Registration & Identity): Promise<boolean> {
+  const { pid, processStart, scope, socket, dataDir } = record
+  if (processStart && isHere(record)) return true
+  if (processStart && scope === pidScope()) return false
+  return (await isListening(socket)) || (scope !== undefined && isHeldBy(dataDir, { pid, scope }))
 }
 
 const fileOf = (name: string) => join(stateDir(), `${name}.json`)
 
-export async function register(registration: Registration): Promise<void> {
-  await mkdir(stateDir(), { recursive: true, mode: 0o700 })
-  // After a reboot, the pid may be another process's.
-  const processStart = startOf(registration.pid)
-  await writeFile(fileOf(registration.name), `${JSON.stringify({ ...registration, processStart })}\n`, { mode: 0o600 })
+function recordOf(name: string): (Registration & Identity) | undefined {
+  const record = readRecord<Registration & Identity>(fileOf(name))
+  return typeof record?.pid === 'number' && typeof record.socket === 'string' ? record : undefined
 }
 
+/** Throws 'InvalidOption' if another process has taken the name. */
+export async function register(registration: Registration): Promise<void> {
+  const { name } = registration
+  await mkdir(stateDir(), { recursive: true, mode: 0o700 })
+  await unregister(name)
+  try {
+    writeFileSync(fileOf(name), `${JSON.stringify({ ...registration, ...ownIdentity() })}\n`, { mode: 0o600, flag: 'wx' })
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+    const cause = recordOf(name) ? 'another cluster has it' : `"${fileOf(name)}" is in the way`
+    throw new CodedError('InvalidOption', `Cannot use the name "${name}": ${cause}`)
+  }
+}
+
+/** Removes the record of this process or of a dead one, or what a crash left of a record. Any other file stays. */
 export async function unregister(name: string): Promise<void> {
-  await rm(fileOf(name), { force: true })
+  if (!existsSync(fileOf(name))) return
+  const text = readFileSync(fileOf(name), 'utf8')
+  const record = recordOf(name)
+  const isTorn = /^(\0*$|\{"name":")/.test(text) && readRecord(fileOf(name)) === undefined
+  if (!(record ? isOwn(record) || !(await isRunning(record)) : isTorn)) return
+  // Another process may have registered during the check.
+  if (recordOf(name)?.socket === record?.socket) rmSync(fileOf(name), { force: true })
 }
 
 /** The cluster of this name, when its process lives. */
 export async function find(name: string): Promise<Registration | undefined> {
-  try {
-    const text = await readFile(fileOf(name), 'utf8')
-    const { processStart = '', ...registration } = JSON.parse(text) as Registration & { processStart?: string }
-    process.kill(registration.pid, 0)
-    return isAlive(registration.pid, processStart) ? registration : undefined
-  } catch {
-    // No file, half a file, or no such process: there is no cluster to speak to.
-    return undefined
-  }
+  const record = recordOf(name)
+  if (!record || !(await isRunning(record))) return undefined
+  const { processStart: _, scope: __, ...registration } = record
+  return registration
 }
 
-interface Starting {
-  readonly pid: number
+export interface ClusterProcess {
+  /** Absent when the process is in another PID namespace. Only this pid may get a signal. */
+  readonly localPid: number | undefined
+  /** It works after the process has removed its record, which it does before it stops its cluster. */
+  isRunning(): Promise<boolean>
+}
+
+/** The process of a cluster that find() has returned. */
+export function processOf(registration: Registration): ClusterProcess {
+  const record: Registration & Identity = recordOf(registration.name) ?? registration
+  if (isHere(record)) return { localPid: record.pid, isRunning: async () => isHere(record) }
+  return { localPid: undefined, isRunning: () => isRunning(record) }
+}
+
+interface Starting extends Identity {
   readonly processStart: string
   /** Its last progress message. */
   readonly step: string
@@ -89,10 +147,10 @@ function readRecord<T>(path: string): T | undefined {
   }
 }
 
-/** The process that is starting a cluster or node of this name. */
+/** The process that is starting a cluster or node of this name, if its pid can be proved: it may get a signal. */
 export function findStarting(name: string): Starting | undefined {
   const starting = readRecord<Starting>(startingFileOf(name))
-  return starting && isAlive(starting.pid, starting.processStart) ? starting : undefined
+  return starting?.processStart && isHere(starting) ? starting : undefined
 }
 
 /** Makes a start known to `troupe status` and `troupe down`. `undefined` ends that. */
@@ -102,7 +160,7 @@ export function noteStarting(name: string, step: string | undefined): void {
   try {
     if (step === undefined) return rmSync(startingFileOf(name), { force: true })
     mkdirSync(stateDir(), { recursive: true, mode: 0o700 })
-    writeFileSync(startingFileOf(name), JSON.stringify({ pid, processStart: startOf(pid), step }), { mode: 0o600 })
+    writeFileSync(startingFileOf(name), JSON.stringify({ ...ownIdentity(), step }), { mode: 0o600 })
   } catch {
     // The start does not depend on it.
   }
@@ -118,7 +176,7 @@ export async function runningNames(): Promise<string[]> {
 /** The cluster of this name. Throws code 'NotRunning', with the names of those that run, or with what else helps when none does. */
 export async function registrationOf(name: string, otherwise?: string): Promise<Registration> {
   const registration = await find(name)
-  if (registration && isSuspended(registration.pid))
+  if (registration && processOf(registration).localPid && isSuspended(registration.pid))
     throw new CodedError(
       'NotRunning',
       `Cannot reach cluster "${name}": its process is stopped by a signal (SIGSTOP or Ctrl-Z). Resume it with "kill -CONT ${registration.pid}"`,

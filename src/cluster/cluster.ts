@@ -44,6 +44,7 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
     // The test API's code loads while the threads start.
     const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./testing/test-api.js')])
     const cluster = clusterOf(lifecycle, started, await createTestApi(started, manifests))
+    await lifecycle.mergeKubeconfig(started)
     await markStoreStarted(started.dataDir)
     signal?.throwIfAborted()
     internals.set(cluster, started)

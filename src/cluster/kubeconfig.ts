@@ -1,9 +1,12 @@
 /** A kubeconfig for a cluster's administrator (client-go tools/clientcmd/api v1 Config), as YAML that is also JSON. */
 import type { Pki } from './pki.js'
 
+/** The name of a cluster's context, and of its cluster and user entries. */
+export const contextOf = (clusterName: string): string => `troupe-${clusterName}`
+
 /** The whole file. Certificates and keys are embedded, so that it can be moved. */
 export function renderKubeconfig({ name, server, pki }: { readonly name: string; readonly server: string; readonly pki: Pki }): string {
-  const context = `troupe-${name}`
+  const context = contextOf(name)
   const config = {
     apiVersion: 'v1',
     kind: 'Config',

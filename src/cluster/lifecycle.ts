@@ -1,12 +1,13 @@
 /** The order in which a cluster's parts start and stop. */
 
-import { CodedError } from '../base/errors.js'
+import { CodedError, messageOf } from '../base/errors.js'
 import { createClient } from '../client/client.js'
 import type { SupervisionEvent } from '../kernel/supervision/supervisor.js'
 import { createSystemClock } from '../kernel/thread/platform.js'
 import type { RuntimeServer } from '../node/runtime/drivers/keep-server.js'
 import { type ActorSystem, createActorSystem } from './actor-system.js'
 import { type DataDir, openDataDir } from './drivers/data-dir.js'
+import type { UserKubeconfig } from './drivers/kubeconfig-file.js'
 import type { LoopbackShare } from './drivers/loopback.js'
 import { planAddresses } from './drivers/network.js'
 import { describeRuntime, type RuntimeChoice, startRuntime } from './drivers/runtime.js'
@@ -16,6 +17,7 @@ import { watchForLoss } from './lost-store.js'
 import type { ClusterOptions, ClusterSettings } from './options.js'
 import { podNetworkConfig } from './pod-network.js'
 import { leave, untilReady } from './readiness.js'
+import { withRestoredReplicas } from './restored.js'
 import type { ClusterRuntime } from './runtime-preference.js'
 import { type ScheduledBackups, startBackups } from './scheduled-backups.js'
 import { type ClusterStore, createClusterStore } from './store.js'
@@ -61,6 +63,7 @@ export class Lifecycle {
   #backups: ScheduledBackups | undefined
   #starting: Promise<Started> | undefined
   #stopped: Promise<void> | undefined
+  #userKubeconfig: UserKubeconfig | undefined
 
   constructor(settings: ClusterSettings, runtime: RuntimeChoice, options: ClusterOptions, progress: (progress: Progress) => void) {
     this.#settings = settings
@@ -75,6 +78,12 @@ export class Lifecycle {
     return this.#starting
   }
 
+  /** The last step of a start, so that a failed one leaves the user's file and its current context alone. */
+  async mergeKubeconfig({ kubeconfig }: Started): Promise<void> {
+    this.#stopping.signal.throwIfAborted()
+    await this.#userKubeconfig?.merge(kubeconfig)
+  }
+
   stop(): Promise<void> {
     this.#stopped ??= this.#stop()
     return this.#stopped
@@ -83,11 +92,16 @@ export class Lifecycle {
   async #start(): Promise<Started> {
     const options = this.#options
     const { signal } = this.#stopping
+    if (options.kubeconfig) {
+      const { openKubeconfig } = await import('./drivers/kubeconfig-file.js')
+      this.#userKubeconfig = await openKubeconfig(options.kubeconfig, this.#settings.name)
+    }
     const dataDir = await openDataDir(options.dataDir)
     this.#dataDir = dataDir
     this.#progress({ step: 'directory', done: 1, of: 1 })
     const warn = (message: string): void => this.#warn(message)
-    let settings = await planAddresses(this.#settings, dataDir, (share) => (this.#loopback = share))
+    let settings = await withRestoredReplicas(this.#settings, options, dataDir)
+    settings = await planAddresses(settings, dataDir, (share) => (this.#loopback = share), warn)
     if (settings.externalEtcd)
       settings = await (await import('./drivers/shared-etcd.js')).admitHost({ settings, options, dataDir, warn, signal })
     this.#settings = settings
@@ -110,7 +124,7 @@ export class Lifecycle {
     if (options.addons || options.dataDir || options.store) await (await import('./addons.js')).installAddons(actors, options, signal)
     if (options.chaos) await actors.chaos.install()
     if (options.backup)
-      this.#backups = startBackups(this.#clock, store, options.backup, (message) =>
+      this.#backups = startBackups(this.#clock, store, { ...options.backup, cluster: settings.name }, (message) =>
         this.#warn('A snapshot of the store was not written', { message }),
       )
     return {
@@ -202,6 +216,7 @@ export class Lifecycle {
     const started = await this.#starting?.catch(() => undefined)
     if (started) await handOver(started.settings, started.supervisor, started.context)
     if (started) await leave(started.context, this.#settings.components?.leaveMs)
+    if (this.#dataDir?.ephemeral) await this.#userKubeconfig?.remove().catch((error: unknown) => this.#warn(messageOf(error)))
     await this.#backups?.stop()
     await this.#actors?.close()
     await this.#runtime?.stop()

@@ -21,7 +21,7 @@ export interface ClusterOptions extends ComponentArguments, StartOptions {
   readonly nodes?: number
   /** Container runtime, or a preference list such as 'oci,process'. Default 'process'. A data directory created with 'oci' keeps it. */
   readonly runtime?: RuntimePreference
-  /** Store replicas: 1, 3 or 5. Default 3. */
+  /** Store replicas: 1, 3 or 5. Default 3, or the number that a snapshot was restored with. */
   readonly replicas?: number
   /** Address the API server listens on. Default 127.0.0.1. */
   readonly host?: string
@@ -55,7 +55,7 @@ export interface ClusterOptions extends ComponentArguments, StartOptions {
   readonly tlsSans?: readonly string[]
   /** Where the cluster keeps its state. Without it the cluster is ephemeral: a temporary directory that stop() removes. */
   readonly dataDir?: string
-  /** A kubeconfig file to write for this cluster, 0600. Without it only the one in the data directory is written. */
+  /** A kubeconfig file to merge this cluster into, as its current context. A cluster without `dataDir` removes its entries when it stops. */
   readonly kubeconfig?: string
   /** Seeds the actors' random number generators. Key generation and thread timing are not seeded. */
   readonly seed?: string

@@ -13,7 +13,7 @@ export interface ScheduledBackups {
 export function startBackups(
   clock: Clock,
   store: ClusterStore,
-  { directory, intervalMs = 3_600_000, keep = 24, cluster = 'troupe' }: BackupOptions & { readonly cluster?: string },
+  { directory, intervalMs = 3_600_000, keep = 24, cluster }: BackupOptions & { readonly cluster: string },
   onFailure: (message: string) => void,
 ): ScheduledBackups {
   let writing: Promise<void> | undefined

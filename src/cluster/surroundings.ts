@@ -43,7 +43,6 @@ export async function prepare(settings: ClusterSettings, options: ClusterOptions
   const [server = ''] = servers
   const kubeconfig = renderKubeconfig({ name, server, pki })
   await writeWhole(`${dataDir.path}/kubeconfig`, kubeconfig)
-  if (options.kubeconfig) await writeWhole(options.kubeconfig, kubeconfig)
 
   const runId = `${name}-${randomSeed().slice(0, 8)}`
   const etcd = await openEtcd(dataDir, settings, pkiRequest(settings), warn)

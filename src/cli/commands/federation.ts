@@ -4,7 +4,7 @@ import { federationOf } from '../../federation/drivers/members.js'
 import type { Federation, MemberCallOptions } from '../../federation/protocol.js'
 import { exitCodes } from '../exit-codes.js'
 import { print, table } from '../output.js'
-import { registrationOf } from '../registry.js'
+import { ownKubeconfigOf, registrationOf } from '../registry.js'
 
 interface HubOptions {
   readonly name: string
@@ -20,7 +20,7 @@ interface JoinOptions extends HubOptions {
 }
 
 const hubOf = async ({ name, kubeconfig }: HubOptions): Promise<Federation> =>
-  federationOf(kubeconfig ?? (await registrationOf(name)).kubeconfig)
+  federationOf(kubeconfig ?? ownKubeconfigOf(await registrationOf(name)))
 const limitOf = ({ timeout }: HubOptions): MemberCallOptions => (timeout === undefined ? {} : { timeoutMs: timeout })
 
 export async function join(name: string, options: JoinOptions): Promise<number> {

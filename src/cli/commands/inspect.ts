@@ -6,7 +6,7 @@ import type { ActorInfo } from '../../index.js'
 import { type ClusterStatus, sendCommand } from '../command-socket.js'
 import { exitCodes } from '../exit-codes.js'
 import { megabytes, print, table } from '../output.js'
-import { find, findStarting, registrationOf, unregister } from '../registry.js'
+import { find, findStarting, ownKubeconfigOf, processOf, registrationOf, unregister } from '../registry.js'
 import { receiveText } from '../socket-client.js'
 
 export interface InspectOptions {
@@ -69,8 +69,7 @@ export async function ps({ name, json = false }: InspectOptions): Promise<number
 }
 
 export async function kubeconfig({ name }: InspectOptions): Promise<number> {
-  const { kubeconfig: path } = await registrationOf(name)
-  process.stdout.write(await readFile(path, 'utf8'))
+  process.stdout.write(await readFile(ownKubeconfigOf(await registrationOf(name)), 'utf8'))
   return exitCodes.ok
 }
 
@@ -87,19 +86,12 @@ export async function kill({ name }: InspectOptions, actor: string): Promise<num
 export async function down({ name }: InspectOptions): Promise<number> {
   const registration = await find(name)
   if (!registration) return cancelStart(name)
-  if (isSuspended(registration.pid)) process.kill(registration.pid, 'SIGCONT')
+  const { localPid, isRunning } = processOf(registration)
+  if (localPid && isSuspended(localPid)) process.kill(localPid, 'SIGCONT')
   await sendCommand(registration.socket, 'POST', '/down')
-  const alive = () => {
-    try {
-      process.kill(registration.pid, 0)
-      return true
-    } catch {
-      return false
-    }
-  }
   // The process of `troupe up -- COMMAND` lives as long as its command, which may be waiting for us.
   const outlivesCluster = name.endsWith(`.${registration.pid}`)
-  while (outlivesCluster ? await find(name) : alive()) await sleep(20)
+  while (outlivesCluster ? await find(name) : await isRunning()) await sleep(20)
   process.stderr.write(`Cluster "${name}" is down\n`)
   return exitCodes.ok
 }

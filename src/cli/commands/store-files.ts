@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path'
 import { CodedError, codeOf, messageOf } from '../../base/errors.js'
 import { writeSnapshot } from '../../cluster/drivers/backup-files.js'
 import { openDataDir } from '../../cluster/drivers/data-dir.js'
+import { stateOfSnapshot } from '../../cluster/restored.js'
 import { mostUpToDate, type ReplicaCopy, readReplica, replay, type StateCopy, snapshotBytes } from '../../store/backup/replica-copy.js'
 import { stateAt } from '../../store/backup/rewind.js'
 import { defragment, writeReplica } from '../../store/backup/write-replica.js'
@@ -178,7 +179,7 @@ export async function restore(options: RestoreOptions, file: string): Promise<nu
 
 /** Writes the replicas of a new cluster that begins with a snapshot. Throws 'NotEmpty' where there is a store. */
 export async function restoreFile(file: string, { dataDir, replicas, revision, startsNext }: RestoreOptions): Promise<void> {
-  if (![1, 3, 5].includes(replicas)) throw new CodedError('InvalidOption', `Cannot restore: --replicas must be 1, 3 or 5, got ${replicas}`)
+  if (![1, 3, 5].includes(replicas)) throw new CodedError('InvalidOption', `Cannot restore: replicas must be 1, 3 or 5, got ${replicas}`)
   const whole = await readFile(file)
   const copy = { state: revision === undefined ? whole.state : stateAt(whole.state, revision), marker: whole.marker }
   const dir = resolve(dataDir)
@@ -200,7 +201,8 @@ export async function restoreFile(file: string, { dataDir, replicas, revision, s
       await opened.writeState(state)
       throw error
     })
-    await opened.writeState({ ...state, ...(startsNext && { restored: id }) })
+    const first = (key: string) => copy.state.keyspace.range({ key, end: `${key}\x7f`, limit: 1 }).items[0]?.value
+    await opened.writeState({ ...state, ...stateOfSnapshot(first, replicas), ...(startsNext && { restored: id }) })
   } finally {
     await opened.release()
   }

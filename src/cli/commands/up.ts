@@ -1,6 +1,7 @@
 /** `troupe up`: starts a cluster and keeps it up until it is told to stop; or runs one command on a fresh one. */
 
 import { spawn } from 'node:child_process'
+import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join, resolve } from 'node:path'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -14,7 +15,7 @@ import { exitCodes } from '../exit-codes.js'
 import { onInterrupt } from '../interrupt.js'
 import { print } from '../output.js'
 import { createProgressView } from '../progress.js'
-import { commandSocket, defaultDataDir, find, noteStarting, type Registration, register, unregister } from '../registry.js'
+import { commandSocket, defaultDataDir, find, noteStarting, ownKubeconfigOf, type Registration, register, unregister } from '../registry.js'
 import { runtimeBanner } from '../runtime-banner.js'
 
 export interface UpOptions extends ComponentWords, AddonFlags {
@@ -69,21 +70,32 @@ export async function up(given: UpOptions, command: readonly string[]): Promise<
     throw new CodedError('InvalidOption', 'Cannot start a cluster: --container-runtime-endpoint needs --runtime cri')
   if (command.length > 0) return runCommand(options, command)
   const running = await find(options.name)
+  if (running && options.restore !== undefined)
+    throw new CodedError('NotEmpty', `Cannot restore: cluster "${options.name}" is running. Choose another --name`)
   if (running) {
     process.stderr.write(`Cluster "${options.name}" is already running\n`)
+    if (options.kubeconfig) await mergeRunning(running, options.kubeconfig)
     announce(running, options)
     return exitCodes.ok
   }
   const launcher = launcherOfThisProcess()
   if (options.restore !== undefined && !launcher) {
     const { restoreFile } = await import('./store-files.js')
-    await restoreFile(options.restore, { dataDir: options.dataDir ?? defaultDataDir(options.name), replicas: 3, startsNext: true })
+    const replicas = options.file?.replicas ?? 3
+    await restoreFile(options.restore, { dataDir: options.dataDir ?? defaultDataDir(options.name), replicas, startsNext: true })
   }
   if (!launcher) return options.detach ? detach(options) : foreground(options)
   return foreground(options, launcher).catch(async (error: unknown) => {
     await launcher.failed(messageOf(error))
     throw error
   })
+}
+
+async function mergeRunning(running: Registration, path: string): Promise<void> {
+  const { mergeKubeconfig } = await import('../../cluster/drivers/kubeconfig-file.js')
+  await mergeKubeconfig(path, await readFile(ownKubeconfigOf(running), 'utf8'))
+  if (running.ephemeral && running.kubeconfig !== path)
+    process.stderr.write(`Warning: the cluster was not started with "${path}", so its entries stay there when it stops\n`)
 }
 
 /** The file's options where the command line says nothing. */
@@ -128,8 +140,13 @@ async function clusterOptions(options: UpOptions, fresh: boolean): Promise<Clust
               `${new Date(at).toISOString()} ${level} ${actor} ${message} ${fields ? JSON.stringify(fields) : ''}\n`,
             ),
         }
-      : {}),
+      : { onLog: printWarning }),
   }
+}
+
+/** The cluster's own warnings, such as a failed backup, are printed without --verbose too. */
+const printWarning: NonNullable<ClusterOptions['onLog']> = ({ level, actor, message, fields }) => {
+  if (actor === 'cluster' && level === 'warn') process.stderr.write(`Warning: ${message}${fields ? ` ${JSON.stringify(fields)}` : ''}\n`)
 }
 
 function storeOptions({ store, etcdCafile, etcdCertfile, etcdKeyfile }: UpOptions): Pick<ClusterOptions, 'store'> {
@@ -253,7 +270,7 @@ function announce(registration: Registration, options: UpOptions): void {
 
 async function detach(options: UpOptions): Promise<number> {
   const view = createProgressView(process.stderr, options.quiet === true)
-  const logPath = join(options.dataDir ? `${options.dataDir}.log` : defaultDataDir(`${options.name}.log`), 'up.log')
+  const logPath = join(options.dataDir ? `${resolve(options.dataDir)}.log` : defaultDataDir(`${options.name}.log`), 'up.log')
   const outcome = await startDetached(options.name, logPath)
   if (typeof outcome === 'number') return outcome
   view.end(`Cluster "${options.name}" is up in the background, process ${outcome.pid}`)

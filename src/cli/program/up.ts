@@ -34,7 +34,7 @@ export function addUp(program: Command, run: Run): void {
     .option('--tls-san <name>', "Add a DNS name or IP address to the API server's certificate (repeatable)", collected, [])
     .option('--data-dir <dir>', 'Data directory (default: $XDG_DATA_HOME/troupe/NAME)')
     .option('--ephemeral', 'Use a temporary data directory and delete it on exit')
-    .option('--kubeconfig <file>', 'Also write the kubeconfig to this file')
+    .option('--kubeconfig <file>', 'Merge the cluster into this kubeconfig file and make it the current context')
     .option('--chaos', 'Install the Chaos Mesh and ChaosPlan CRDs and run the experiments applied to them')
     .option('--addons <list>', 'Add-ons to enable: all, none, or a list of metrics, logs, cloud and ingress (default: none)')
     .option('--addon-option <addon.name=value>', 'Set an option of an add-on (repeatable)', collected, [])

@@ -84,6 +84,8 @@ export async function openDataDir(path: string | undefined): Promise<DataDir> {
       await rm(join(dir, 'kubeconfig'), { force: true })
       for (const name of (await readdir(dir)).sort().reverse()) if (ownEntry.test(name)) await removeTree(join(dir, name))
       if ((await readdir(dir)).every((name) => name === 'version' || isLockFile(dir, name))) await rm(join(dir, 'version'))
+      // Beside other files, only the state marks a data directory. An empty file needs no space.
+      else await writeFile(statePath, '', { mode: 0o600 })
     },
     async release() {
       await sweeping
@@ -111,10 +113,13 @@ export async function makeDirectory(dir: string): Promise<void> {
 }
 
 async function checkContents(dir: string): Promise<void> {
-  const names = (await readdir(dir)).filter((name) => !isLockFile(dir, name) && !/^version\.\d+\.new$/.test(name))
+  const names = (await readdir(dir)).filter((name) => !isLockFile(dir, name) && !/^(version\.\d+\.new|lost\+found)$/.test(name))
   if (names.length === 0) return
   const version = await readFile(join(dir, 'version'), 'utf8').catch(() => undefined)
-  if (version === undefined)
+  // A user's folder can have a file named `version` too. A cluster or node writes its state or its keys first.
+  const isBare = names.every((name) => name === 'version' || /^(state\.json\.\d+\.new|temporary\.json)$/.test(name))
+  const hasState = names.some((name) => /^(state\.json|store-\d+|(pki|etcd)(\.new)?|kubelet(\.conf|-server\.pem).*)$/.test(name))
+  if (version === undefined || (version.trim() === formatVersion && !isBare && !hasState))
     throw new CodedError('DataDirUnusable', `Cannot use the data directory "${dir}": it is not empty and holds no cluster`, {
       details: { path: dir },
     })

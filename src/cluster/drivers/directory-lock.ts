@@ -64,8 +64,11 @@ export async function isLocked(dir: string): Promise<boolean> {
   }
 }
 
-/** The holder's pid in its own PID namespace, if the directory is locked. */
-export const lockHolder = async (dir: string): Promise<number | undefined> => ((await isLocked(dir)) ? holderOf(dir).pid : undefined)
+/** Whether this process, from any PID namespace, has the lock. */
+export async function isHeldBy(dir: string, { pid, scope }: { readonly pid: number; readonly scope: string }): Promise<boolean> {
+  const holder = holderOf(dir)
+  return holder.pid === pid && holder.scope === scope && isLocked(dir)
+}
 
 async function tryLock(dir: string): Promise<DirectoryLock | undefined> {
   const path = join(dir, lockName)
@@ -168,9 +171,14 @@ async function listenIn(dir: string, removesStale = true): Promise<DirectoryLock
   }
 }
 
-function isListeningIn(dir: string, name: string): Promise<boolean> {
-  const { address, close } = socketIn(dir, name)
-  return isListening(address).finally(close)
+async function isListeningIn(dir: string, name: string): Promise<boolean> {
+  try {
+    const { address, close } = socketIn(dir, name)
+    return await isListening(address).finally(close)
+  } catch {
+    // The holder of a temporary directory has just removed it.
+    return false
+  }
 }
 
 /** Whether a process listens on this Unix socket or named pipe. A paused one counts, even with a full backlog. */

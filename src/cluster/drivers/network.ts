@@ -16,6 +16,7 @@ export async function planAddresses(
   settings: ClusterSettings,
   dataDir: DataDir,
   onClaim: (share: LoopbackShare) => void,
+  warn: (message: string) => void,
 ): Promise<ClusterSettings> {
   const state = await dataDir.readState()
   checkPurpose(settings, dataDir, state)
@@ -27,11 +28,21 @@ export async function planAddresses(
   if (settings.runtime === 'sim') return settings
   if (settings.runtime === 'oci') return keepRanges(withPodNetwork(settings), dataDir)
   const known = typeof state['loopback'] === 'number' ? state['loopback'] : undefined
-  const share = (await probePort('127.128.255.254', 0).catch(() => 0)) ? await claimLoopback(known) : undefined
+  const restored = typeof state['restoredLoopback'] === 'number' ? state['restoredLoopback'] : undefined
+  const share = (await probePort('127.128.255.254', 0).catch(() => 0)) ? await claim(known, restored, warn) : undefined
   if (share) onClaim(share)
-  const number = share?.number ?? known ?? mappedShare
+  const number = share?.number ?? known ?? restored ?? mappedShare
   await dataDir.writeState({ ...state, loopback: number })
   return { ...withLoopbackShare(settings, number), ...(share ? {} : { portMap: await createPortMap(dataDir) }) }
+}
+
+/** The Services and Nodes of a snapshot have addresses in the share of the cluster that it came from, which may still run. */
+async function claim(known: number | undefined, restored: number | undefined, warn: (message: string) => void): Promise<LoopbackShare> {
+  if (known !== undefined || restored === undefined) return claimLoopback(known)
+  return claimLoopback(restored).catch(() => {
+    warn('Another cluster uses the addresses of this snapshot, so its Services and DNS do not work. Stop that cluster and restore again.')
+    return claimLoopback(undefined)
+  })
 }
 
 /** A cluster cannot move between one host and several, because its Services have addresses from different ranges. */

@@ -1,6 +1,6 @@
 /** `troupe/join`: runs one node of a cluster in this process. See docs/guides/join.md. */
 import { existsSync } from 'node:fs'
-import { realpath, rm } from 'node:fs/promises'
+import { readdir, realpath, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ApiError } from '../../api/meta/status.js'
 import { CodedError, messageOf } from '../../base/errors.js'
@@ -67,8 +67,8 @@ function nodeOf(lifecycle: NodeLifecycle, started: StartedNode): JoinedNode {
 }
 
 /**
- * Removes a stopped node's pods, network configuration and data directory from this host, and resolves with the node's name.
- * Its Node object stays until an administrator deletes it.
+ * Removes a stopped node's pods, network configuration and files from this host, and resolves with the node's name. The data directory
+ * goes too, unless it holds other files. The Node object stays until an administrator deletes it.
  */
 export async function leaveCluster({ dataDir: path }: { readonly dataDir: string }): Promise<string> {
   const noNode = new CodedError('DataDirUnusable', `Cannot leave the cluster: ${path} is not the data directory of a node`)
@@ -78,11 +78,26 @@ export async function leaveCluster({ dataDir: path }: { readonly dataDir: string
     const stored = await readStoredNode(dataDir)
     if (!stored?.options.nodeName) throw noNode
     await resetHost(stored, dataDir.path)
-    // Removing only a symbolic link would leave the node's keys behind.
-    await removeTree(await realpath(dataDir.path))
-    await rm(dataDir.path, { force: true })
+    // The state goes last, so that an interrupted call can be repeated.
+    for (const name of await readdir(dataDir.path)) if (nodeEntry.test(name)) await removeTree(join(dataDir.path, name))
+    for (const name of ['state.json', 'version']) await rm(join(dataDir.path, name))
+    await dataDir.release()
+    await removeIfEmpty(dataDir.path)
     return stored.options.nodeName
   } finally {
     await dataDir.release()
   }
+}
+
+const nodeEntry = /^(kubelet|cni|runtime|runtime\.sock.*|(kubelet\.conf|kubelet-server\.pem)(\.\d+\.new)?|state\.json\.\d+\.new)$/
+
+/** The path may be a symbolic link to the directory. A mount point stays. */
+async function removeIfEmpty(path: string): Promise<void> {
+  try {
+    await rmdir(await realpath(path))
+  } catch (error) {
+    if (['ENOTEMPTY', 'EEXIST', 'EBUSY'].includes((error as NodeJS.ErrnoException).code ?? '')) return
+    throw error
+  }
+  await rm(path, { force: true })
 }
