@@ -39,7 +39,7 @@ export interface RunOptions {
     readonly recoveryMs: number
     /** The longest time that a step took without faults. */
     readonly stepMs: number
-    /** Idle time for which the end state is watched beyond `settleMs`. */
+    /** How long the run goes on after the workload, before its last check. */
     readonly watchMs: number
   }
 }
@@ -65,7 +65,7 @@ export class Run implements RunControl, OperatorListener {
   longestStepMs = 0
   /** The number of store events before the fault acted; undefined if it has not. */
   faultOffset: number | undefined
-  /** Whether it reached its last check, or stopped at a wrong state or a failure. */
+  /** False if a wrong state or a failure stopped it before its last check. */
   isComplete = false
   /** Set if it failed in a way that a slow machine can cause, and the machine was slow. */
   doubt: string | undefined
@@ -76,7 +76,6 @@ export class Run implements RunControl, OperatorListener {
   readonly #faults = new Set<string>()
   readonly #tracked: Promise<unknown>[] = []
   #isWrong = false
-  #watchMs = 0
   #began = 0
   #changedAt = 0
   /** The exits that count towards a crash loop. */
@@ -147,7 +146,9 @@ export class Run implements RunControl, OperatorListener {
     if (!(await this.#checkState()) || !this.#options.test) return
     await this.#injector.afterWorkload?.()
     this.states.pop()
-    this.#watchMs = this.#options.test.watchMs
+    const { watchMs } = this.#options.test
+    await sleep(this.testbed.clock, watchMs, this.signal)
+    this.#isRecovering ||= watchMs > 0
     await this.#checkState()
     this.isComplete = true
   }
@@ -196,14 +197,23 @@ export class Run implements RunControl, OperatorListener {
     if (lingerUntil?.stage === this.states.length)
       await sleep(clock, Math.max(0, this.#changedAt + lingerUntil.afterMs - clock.monotonic()), this.signal)
     const wasActive = this.#injector.isActive?.()
-    this.longestPauseMs = Math.max(this.longestPauseMs, await untilIdle(this.testbed, () => this.#idleMsNeeded(), this.signal))
+    do this.longestPauseMs = Math.max(this.longestPauseMs, await untilIdle(this.testbed, () => this.#idleMsNeeded(), this.signal))
+    while (await this.#outliveLastExit())
     if (!wasActive) {
       this.#isRecovering = false
-      this.#lifeToBeatMs = undefined
       this.#recordDifferences()
     }
     this.states.push(this.#state())
     return !this.#isWrong
+  }
+
+  /** False if the operator has not exited since the last call. It need not be idle meanwhile, as it may write a heartbeat. */
+  async #outliveLastExit(): Promise<boolean> {
+    const lifeMs = this.#lifeToBeatMs
+    if (lifeMs === undefined) return false
+    this.#lifeToBeatMs = undefined
+    await sleep(this.testbed.clock, this.#options.settleMs + 1.5 * lifeMs, this.signal)
+    return true
   }
 
   /** This is what makes a point cheap: a run moves on as soon as it has the expected state, except around its fault. */
@@ -211,11 +221,10 @@ export class Run implements RunControl, OperatorListener {
     const { test, settleMs } = this.#options
     if (!test) return settleMs
     if (this.#injector.isActive?.()) return this.testbed.settings.settleMs / 2
-    const survivalMs = this.#lifeToBeatMs === undefined ? 0 : settleMs + 1.5 * this.#lifeToBeatMs
-    if (this.#compare().length > 0) return Math.max(survivalMs, settleMs + test.recoveryMs)
+    if (this.#compare().length > 0) return settleMs + test.recoveryMs
     const point = 'point' in test.plan ? test.plan.point : undefined
     const isFaultDue = point && 'request' in point && point.change === this.changes.length && this.faultOffset === undefined
-    return Math.max(survivalMs, this.#watchMs, this.#isRecovering || isFaultDue ? settleMs : 0)
+    return this.#isRecovering || isFaultDue ? settleMs : 0
   }
 
   #recordDifferences(): void {

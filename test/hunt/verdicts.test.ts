@@ -44,6 +44,8 @@ test(
   { recoveryMs: 1_500 },
 )
 
+test('a heartbeat within the recovery time is no finding', 'heartbeat', (t, report) => t.match(report, /\npassed/), { recoveryMs: 4_000 })
+
 test('an order of env that the fault changes is a finding', 'wrong-order', (t, report) =>
   t.match(report, /- template.spec.containers.0.env.<order>: "A, B"\n\s+\+ .*"B, A".*\nfailed/s),
 )

@@ -6,6 +6,7 @@ import os
 import ssl
 import sys
 import threading
+import time
 
 BEHAVIOUR, DIRECTORY = sys.argv[1:3]
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
@@ -65,6 +66,10 @@ def reconcile(is_restarted):
         while True:
             pass
     create(CONFIG_MAPS, "mirror")
+    while BEHAVIOUR == "heartbeat":
+        now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+        send("PUT", CONFIG_MAPS + "/mirror", {"metadata": {"name": "mirror"}, "data": {"at": now}}).read()
+        time.sleep(2.5 if is_restarted else 600)
     if BEHAVIOUR.endswith("workloads"):
         create_workloads(is_restarted)
     if BEHAVIOUR.endswith("order"):
