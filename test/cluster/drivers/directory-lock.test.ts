@@ -116,6 +116,7 @@ t.test('the lock of a release that records only a pid', async (t) => {
   await t.test('in an invisible namespace, with a runtime server', async (t) => {
     const short = mkdtempSync(join(root, 'd'))
     writeFileSync(join(short, 'version'), '1\n')
+    writeFileSync(join(short, 'state.json'), '{}')
     writeFileSync(join(short, 'lock'), `${old.pid} 1\n`)
     const server = createServer().listen(join(short, 'runtime.sock'))
     await once(server, 'listening')
