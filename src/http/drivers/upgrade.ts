@@ -30,6 +30,7 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
     // As for any other request, a client that ends its side before the response is gone.
     const leave = (): void => void socket.destroy()
     socket.on('error', leave).once('end', leave)
+    watchWhilePaused(socket)
     await ownTurn()
     const reply = await serve(incoming)
     if (socket.destroyed) return discard(reply)
@@ -51,6 +52,14 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
   return {
     upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => upgrade(request, socket, head).catch(() => socket.destroy()),
   }
+}
+
+const pausedCheckMs = 1_000
+
+/** Node does not see a reset on a socket that it has paused for a slow reader. An empty write does, and sends nothing. */
+function watchWhilePaused(socket: Duplex): void {
+  const timer = setInterval(() => socket.isPaused() && socket.writable && socket.write(''), pausedCheckMs).unref()
+  socket.once('close', () => clearInterval(timer))
 }
 
 /** An ordinary response on a socket that node:http has let go of. */

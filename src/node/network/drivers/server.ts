@@ -33,6 +33,7 @@ export async function serveNetwork(
       const socket = await dial(JSON.parse(decodeURIComponent(String(headers['target']))))
       client.write('HTTP/1.1 200 OK\r\n\r\n')
       splice(client, socket)
+      client.once('end', () => closeWithPeer(client))
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
       client.resume().end(`HTTP/1.1 502 Bad Gateway\r\nerror: ${encodeURIComponent(JSON.stringify({ code, message }))}\r\n\r\n`)
@@ -42,4 +43,14 @@ export async function serveNetwork(
   await once(server.listen(path), 'listening')
   chmodSync(path, 0o600)
   return { close: () => server.close().closeAllConnections() }
+}
+
+const peerCheckMs = 1_000
+
+/** A half-close and a close look the same to a reader, and a pod may ignore both. An empty write fails only after a close. */
+function closeWithPeer(unixSocket: Socket): void {
+  const check = (): void => void (unixSocket.writable && unixSocket.write(''))
+  const timer = setInterval(check, peerCheckMs).unref()
+  unixSocket.once('close', () => clearInterval(timer))
+  check()
 }
