@@ -1,0 +1,30 @@
+/** Streams of pods on a joined node with containerd. */
+import { readdirSync, readFileSync } from 'node:fs'
+import t from 'tap'
+import { missingContainerd, startContainerd } from '../support/containerd.js'
+import { bridgeAddress, enterHostNetwork, startHost } from '../support/hosts.js'
+import { imageArchive } from '../support/images.js'
+import { joinArguments, joinHost } from '../support/join.js'
+import { testStreams } from './driver.js'
+
+await enterHostNetwork(missingContainerd)
+const host = await startHost('worker')
+t.teardown(() => host.kill())
+const containerd = await startContainerd(host)
+await containerd.ctr(['images', 'import', '-'], readFileSync(await imageArchive('node')))
+await containerd.ctr(['images', 'tag', 'node:latest', 'docker.io/library/node:latest'])
+
+async function join(token) {
+  const state = `${host.dir}/.local/state/troupe`
+  const node = await joinHost(host, joinArguments(token))
+  const { socket } = JSON.parse(readFileSync(`${state}/${readdirSync(state).find((name) => name.endsWith('.json'))}`, 'utf8'))
+  return { name: host.name, pid: node.pid(), socket, restartRuntime: () => containerd.kill().then(containerd.start) }
+}
+
+await testStreams(t, { runtime: 'cri', remote: { upArguments: ['--advertise-address', bridgeAddress], join } }, (kind, ending, phase) => {
+  // The API server connects to the pod itself.
+  if (kind === 'proxy' && ending === 'kill the kubelet') return 'skip'
+  // containerd serves these, and does not end one whose input it cannot deliver, or whose pod has lost its network with data unsent.
+  if (['exec', 'attach', 'port-forward'].includes(kind) && phase === 'server not reading' && !/kubelet|API/.test(ending)) return 'skip'
+  if (kind === 'port-forward' && phase === 'client not reading' && /exit|delete/.test(ending)) return 'skip'
+})
