@@ -37,6 +37,7 @@ const full = [
   'chaos/oci',
   'chaos/live',
   'chaos/verdict',
+  'chaos/workloads',
   'chaos/pods',
   'chaos/process-nodes',
   'chaos/invariants/live',
