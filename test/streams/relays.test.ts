@@ -25,7 +25,7 @@ async function socketPair(t) {
 /** Nothing is relayed before join(). */
 async function relayed(t) {
   const [[client, front], [server, back]] = await Promise.all([socketPair(t), socketPair(t)])
-  return { client, server, join: () => splice(front, back) }
+  return { client, front, server, join: () => splice(front, back) }
 }
 
 /** Resolves with 'end' or an error code. The empty write finds a reset that libuv has reported as an end. */
@@ -50,6 +50,14 @@ await t.test('a reset behind unread data reaches the other side', async (t) => {
   await once(server.resetAndDestroy(), 'close')
   join()
   t.match(await endOf(client), /ECONNRESET|EPIPE/)
+})
+
+await t.test('an end from before the connections were joined reaches the other side', async (t) => {
+  const { client, front, server, join } = await relayed(t)
+  client.end()
+  await once(front.resume(), 'end')
+  join()
+  t.equal(await endOf(server), 'end')
 })
 
 await t.test('after a half-close, the whole response arrives', async (t) => {

@@ -39,13 +39,19 @@ export const hostSockets: Sockets = {
   },
 }
 
+/** A peer that sends nothing may have ended its side before anyone reads. */
+export function afterEnd(socket: Socket, action: () => void): void {
+  if (socket.readableEnded) action()
+  else socket.once('end', action)
+}
+
 /** Joins two connections. A half-close or a reset passes through, and data already read is delivered before the other side closes. */
 export function splice(a: Socket, b: Socket): void {
   const copy = (from: Socket, to: Socket) => {
     if (from.destroyed) return void to.destroy()
     let isComplete = false
     from.on('error', () => {}).once('close', () => (isComplete ? to.destroySoon() : resetSocket(to)))
-    from.once('end', () => {
+    afterEnd(from, () => {
       isComplete = !wasReset(from)
       if (isComplete) to.end()
     })

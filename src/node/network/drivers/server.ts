@@ -9,7 +9,7 @@ import type { Socket } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { messageOf } from '../../../base/errors.js'
 import type { BindFailure, DialTarget, NetworkRequests } from '../protocol.js'
-import { splice } from './relay.js'
+import { afterEnd, splice } from './relay.js'
 
 export type NetworkHandlers = { readonly [Name in keyof NetworkRequests]: (params: NetworkRequests[Name]) => Promise<BindFailure[]> }
 
@@ -33,7 +33,7 @@ export async function serveNetwork(
       const socket = await dial(JSON.parse(decodeURIComponent(String(headers['target']))))
       client.write('HTTP/1.1 200 OK\r\n\r\n')
       splice(client, socket)
-      client.once('end', () => closeWithPeer(client))
+      afterEnd(client, () => closeWithPeer(client))
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
       client.resume().end(`HTTP/1.1 502 Bad Gateway\r\nerror: ${encodeURIComponent(JSON.stringify({ code, message }))}\r\n\r\n`)
@@ -49,6 +49,7 @@ const peerCheckMs = 1_000
 
 /** A half-close and a close look the same to a reader, and a pod may ignore both. An empty write fails only after a close. */
 function closeWithPeer(unixSocket: Socket): void {
+  if (unixSocket.destroyed) return
   const check = (): void => void (unixSocket.writable && unixSocket.write(''))
   const timer = setInterval(check, peerCheckMs).unref()
   unixSocket.once('close', () => clearInterval(timer))
