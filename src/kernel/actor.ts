@@ -491,6 +491,7 @@ class Actor implements RunningActor, SessionHost {
     for (const session of [...this.#open]) session.shut('ActorDown', `"${this.#self.name}" stopped`)
     this.#stopped = true
     this.#offsetClock.cancelAll()
+    this.#waits.stop()
     // Nothing it waits for comes any more, and nothing it does has an effect; but what waits must not be kept for ever.
     this.#stopping.abort(new CodedError('Cancelled', `"${this.#self.name}" stopped`))
   }
