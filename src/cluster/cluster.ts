@@ -1,5 +1,6 @@
 /** createCluster(). The calling thread holds the supervisor and the actor directory, and loads no component. */
 
+import { onAbort } from '../base/abort.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { describeActors, killActor } from './actor-info.js'
@@ -40,7 +41,7 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
   const { signal } = options
   try {
     signal?.throwIfAborted()
-    signal?.addEventListener('abort', () => void lifecycle.stop(), { once: true })
+    onAbort(signal, () => void lifecycle.stop(), lifecycle.stopping)
     // The test API's code loads while the threads start.
     const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./testing/test-api.js')])
     const cluster = clusterOf(lifecycle, started, await createTestApi(started, manifests))

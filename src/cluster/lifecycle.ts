@@ -72,6 +72,11 @@ export class Lifecycle {
     this.#progress = progress
   }
 
+  /** Aborted when the cluster begins to stop. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal
+  }
+
   /** After a failure, the caller must call stop(). */
   start(): Promise<Started> {
     this.#starting ??= this.#start()

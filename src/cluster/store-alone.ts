@@ -3,6 +3,7 @@
  * data directory of either can be opened by the other.
  */
 
+import { onAbort } from '../base/abort.js'
 import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { limits } from '../base/limits.js'
@@ -53,7 +54,7 @@ export async function createStore(options: StoreOptions = {}): Promise<Store> {
     signal?.throwIfAborted()
     const store = await run.start(options)
     signal?.throwIfAborted()
-    signal?.addEventListener('abort', () => void run.stop(), { once: true })
+    onAbort(signal, () => void run.stop(), run.stopping.signal)
     return store
   } catch (error) {
     await run.stop()
@@ -65,6 +66,7 @@ export async function createStore(options: StoreOptions = {}): Promise<Store> {
 }
 
 class StoreRun {
+  readonly stopping = new AbortController()
   #dataDir: DataDir | undefined
   #host: ThreadHost | undefined
   #supervisor: Supervisor | undefined
@@ -139,6 +141,7 @@ class StoreRun {
   }
 
   async #stop(): Promise<void> {
+    this.stopping.abort()
     await this.#supervisor?.stop()
     await this.#host?.close()
     await this.#dataDir?.release()

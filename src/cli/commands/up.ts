@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join, resolve } from 'node:path'
+import { describeCrashes } from '../../base/crash-report.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { ConfigFile } from '../../cluster/arguments/config-file.js'
 import { type Cluster, type ClusterOptions, createCluster } from '../../index.js'
@@ -213,7 +214,7 @@ async function foreground(options: UpOptions, launcher?: Launcher): Promise<numb
   try {
     const { cluster, stopped } = await start(options, false)
     launcher?.started()
-    return await serve(options, cluster, startedAt, stopped).finally(cluster.stop)
+    return await serve(options, cluster, startedAt, stopped).finally(() => stop(cluster))
   } finally {
     noteStarting(options.name, undefined)
   }
@@ -312,8 +313,14 @@ async function runCommand(options: UpOptions, [program = '', ...args]: readonly 
     return await Promise.race([ended, interrupted])
   } finally {
     await published?.withdraw()
-    await cluster.stop()
+    await stop(cluster)
   }
+}
+
+/** Restarts hid these crashes from whatever used the cluster. */
+async function stop(cluster: Cluster): Promise<void> {
+  await cluster.stop()
+  if (cluster.crashes().length > 0) process.stderr.write(`${describeCrashes(cluster.crashes())}\n`)
 }
 
 function federationOptions(federation: ClusterOptions['federation'], failureThresholdMs?: number): Pick<ClusterOptions, 'federation'> {

@@ -1,4 +1,5 @@
 /** The entry point of `troupe/dashboard`. */
+import { onAbort } from '../../base/abort.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { internals } from '../../cluster/cluster.js'
 import type { Cluster } from '../../cluster/types.js'
@@ -54,7 +55,7 @@ export async function startDashboard(cluster: Cluster, options: DashboardOptions
     await close()
     throw parts.signal.aborted ? failure('NotRunning', 'the cluster is stopped') : failure('Aborted', 'aborted')
   }
-  for (const signal of [parts.signal, callerSignal]) signal?.addEventListener('abort', () => void close(), { signal: closing.signal })
+  for (const signal of [parts.signal, callerSignal]) onAbort(signal, () => void close(), closing.signal)
 
   // A browser does not send the fragment to any server.
   const urlWith = (secret: string): string => `http://127.0.0.1:${server.port}/#token=${secret}`

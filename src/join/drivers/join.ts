@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { readdir, realpath, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ApiError } from '../../api/meta/status.js'
+import { onAbort } from '../../base/abort.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { describeActors, killActor } from '../../cluster/actor-info.js'
 import { openDataDir } from '../../cluster/drivers/data-dir.js'
@@ -27,7 +28,7 @@ export async function joinCluster(options: JoinOptions = {}): Promise<JoinedNode
   try {
     checkJoinOptions(options)
     if (options.signal?.aborted) throw new CodedError('Aborted', 'aborted')
-    options.signal?.addEventListener('abort', stopQuietly, { once: true })
+    onAbort(options.signal, stopQuietly, lifecycle.stopping)
     return nodeOf(lifecycle, await lifecycle.start())
   } catch (error) {
     await stopQuietly()

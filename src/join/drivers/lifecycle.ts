@@ -80,6 +80,11 @@ export class NodeLifecycle {
     this.#options = options
   }
 
+  /** Aborted when the node begins to stop. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal
+  }
+
   /** After a failure, the caller must call stop(). */
   start(): Promise<StartedNode> {
     this.#starting ??= this.#start().catch((error) => {
