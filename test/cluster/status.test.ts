@@ -19,7 +19,7 @@ await enterOwnNetwork()
 t.setTimeout(400_000)
 t.jobs = 3
 expectCrash(/ENOSPC/)
-expectCrash(/^runtime-server .*SIGKILL/)
+expectCrash(/^runtime-server .*SIGUSR2/)
 const root = mkdtempSync(join(tmpdir(), 'status-'))
 t.teardown(() => rmSync(root, { recursive: true }))
 
@@ -152,14 +152,22 @@ t.test('a joined node without its API server, access or Node', async (t) => {
 
 t.test('the command, and a process that is stopped or killed', async (t) => {
   const env = { TROUPE_STATE_DIR: join(root, 'state'), TMPDIR: root }
-  const up = startTroupe(['up', '--runtime', 'sim', '--nodes', '0', '--data-dir', join(root, 'cli')], env)
+  const up = startTroupe(['up', '--runtime', 'process', '--nodes', '1', '--data-dir', join(root, 'cli')], env)
   t.teardown(() => void up.child.kill('SIGKILL'))
   await until('it is up', () => up.stdout() !== '')
-  t.match(await troupe(['status', '--check'], env), { code: 0, stdout: /State +running/ })
+  process.kill(processes().find(({ parent, command }) => parent === up.pid && /runtime/.test(command)).pid, 'SIGUSR2')
+  const recovered = await until('it has recovered from the crash', async () => {
+    const { code, stdout } = await troupe(['status', '--check'], env)
+    return code === 0 && /Crash/.test(stdout) && stdout
+  })
+  t.match(recovered, /State +running[\s\S]*Crash +\S+ runtime-server: SIGUSR2/)
   rmSync(join(root, 'cli', 'pki'), { recursive: true })
   t.match(await troupe(['status'], env), { code: 0, stdout: /State +degraded[\s\S]*Problem +data-directory: Files were deleted/ })
   const { code, stdout } = await troupe(['status', '--check', '--json'], env)
-  t.match([code, JSON.parse(stdout)], [1, { state: 'degraded', problems: [{ actor: 'data-directory' }], crashes: [] }])
+  t.match(
+    [code, JSON.parse(stdout)],
+    [1, { state: 'degraded', problems: [{ actor: 'data-directory' }], crashes: [{ actor: 'runtime-server' }] }],
+  )
   up.child.kill('SIGSTOP')
   t.match(await troupe(['status'], env), {
     code: 3,
