@@ -94,6 +94,8 @@ export interface RaftNode {
   leaderLost(id: NodeId): void
   /** The last message to this member may not have arrived. */
   reportUnreachable(id: NodeId): void
+  /** This member's log ends at `lastIndex`, although it may have acknowledged more: its disk lost synced writes. */
+  reportLogLost(id: NodeId, lastIndex: number): void
   /** The snapshot sent to this member was delivered, or not. Must be called after each. */
   reportSnapshot(id: NodeId, ok: boolean): void
   /** There is something to do: ready() would not be empty. */
@@ -140,6 +142,10 @@ export function createRaftNode(options: RaftOptions, storage: LogStorage, random
     leaderLost: (id) => leaderLost(state, id),
     reportUnreachable: (id) => {
       if (state.role === 'leader') unreachable(state, id)
+    },
+    reportLogLost: (id, lastIndex) => {
+      const progress = state.progress.get(id)
+      if (state.role === 'leader' && progress && progress.match > lastIndex) progress.forgetMatch(lastIndex)
     },
     reportSnapshot: (id, ok) => {
       if (state.role === 'leader') snapshotSent(state, id, ok)

@@ -13,7 +13,7 @@
  *   snapshot -> probe        the snapshot arrived, or failed     becomeProbe
  *
  * Invariants: 1. match < next. 2. match <= the leader's last index. 3. the window is empty unless replicate.
- * 4. pendingSnapshot is 0 unless snapshot. 5. match never falls while the leader leads.
+ * 4. pendingSnapshot is 0 unless snapshot. 5. match never falls while the leader leads, except in forgetMatch().
  * Next: replication.ts, which sends by it.
  */
 import { assert } from '../base/assert.js'
@@ -57,6 +57,13 @@ export class Progress {
     this.#become('probe')
     this.next = Math.max(this.match, delivered) + 1
     this.#sentCommit = Math.min(this.#sentCommit, this.next - 1)
+  }
+
+  /** The follower has lost entries that it had acknowledged. Probing starts again at the end of its log. */
+  forgetMatch(lastIndex: number): void {
+    this.match = 0
+    this.becomeProbe()
+    this.next = lastIndex + 1
   }
 
   becomeReplicate(): void {

@@ -17,6 +17,8 @@ export type PeerMessage =
   | { readonly type: 'refused'; readonly life: number; readonly numbers: readonly number[] }
   /** The snapshot at this index arrived, or did not; damaged, it will not the next time either. */
   | { readonly type: 'snapshotResult'; readonly index: number; readonly ok: boolean; readonly damaged?: boolean }
+  /** The sender's log ends here, before entries that it has acknowledged. */
+  | { readonly type: 'logLost'; readonly member: number; readonly lastIndex: number }
   /** The sender has no log to go on from, and asks to be taken in under a new id. */
   | { readonly type: 'join'; readonly attempt: string; readonly state: 'empty' | 'lost' }
   /** What the sender's log holds: nothing ever, what is lost, nothing yet as a member of the first day, or something. */

@@ -344,6 +344,8 @@ export class Replica {
         // What this replica's disk has of it is damaged, or what it sent: another one helps in either case.
         if (message.damaged) this.takeSnapshot()
         return this.#snapshotsSent.settle(sender, message.index, message.ok)
+      case 'logLost':
+        return this.#node.reportLogLost(message.member, message.lastIndex)
       case 'join':
       case 'census':
       case 'admitted':
@@ -352,10 +354,24 @@ export class Replica {
         return this.#admissions.receive(sender, message)
       default:
         if (message.to !== this.#member || placeOf(message.from) !== sender) return
+        if (message.type === 'heartbeat' && this.#reportLostEntries(sender, message.commit)) return
         return message.type === 'snapshot'
           ? this.#snapshots.fetch(message)
           : this.#node.step(keepEntries(message, this.#slabs, this.#settings.mutants))
     }
+  }
+
+  /**
+   * A heartbeat commits only entries that this replica has acknowledged. If they are missing, the disk has lost synced writes. Raft
+   * assumes that it cannot, and would fail an assertion at every heartbeat of this leader.
+   */
+  #reportLostEntries(leader: number, commit: number): boolean {
+    if (commit <= this.#applied.index) return false
+    const { lastIndex } = this.#node.status()
+    if (commit <= lastIndex) return false
+    this.#context.log.warn('The disk has lost acknowledged log entries; the leader will send them again', { lastIndex, commit })
+    this.#peers.send(leader, { type: 'logLost', member: this.#member, lastIndex })
+    return true
   }
 
   #peerEnded(peer: number): void {

@@ -317,7 +317,7 @@ t.test('actor, message, clock and disk faults', async (t) => {
 t.test('disk faults', async (t) => {
   const found = await play('disks', async (hand) => {
     const { put, create, names } = tools(hand)
-    const { supervisor } = hand
+    const { supervisor, context } = hand
     const log: Record<string, unknown> = {}
     const ready = (name: string) => hand.until(`${name} runs`, async () => supervisor.incarnation(name)?.isReady === true)
     const follower = ['store-1', 'store-2', 'store-3'].find((name) => name !== 'x') ?? ''
@@ -341,6 +341,8 @@ t.test('disk faults', async (t) => {
     hand.kill(follower)
     await lost.heal()
     await ready(follower)
+    const last = (await context.actor(await hand.leader()).call('status', {})).revision
+    await hand.until('it has the lost entries again', async () => (await context.actor(follower).call('status', {})).revision >= last)
     log['lost'] = (await names()).filter((name) => name.startsWith('unsynced')).length - unsynced
     const all = await put({ type: 'disk-lost-fsync', actors: ['store-*'] })
     log['written to memory only'] = (await create('gone')).status
