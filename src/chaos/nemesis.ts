@@ -438,7 +438,12 @@ function planWarnings({ steps, probes }: Plan): string[] {
       ? `probe "${name}" sets tolerance or abort, which apply only to the phase "during"`
       : [],
   )
-  return [...new Set(steps.flatMap(({ warnings = [] }) => warnings)), ...unused]
+  const absent = probes.flatMap(({ name, check }) =>
+    check.type === 'object' && !check.exists && (check.field !== undefined || check.condition)
+      ? `probe "${name}" sets exists: false, so its field and condition are not checked`
+      : [],
+  )
+  return [...new Set(steps.flatMap(({ warnings = [] }) => warnings)), ...unused, ...absent]
 }
 
 /** Faults put in force one by one, outside any plan; for `cluster.chaos.inject` and scenarios. */

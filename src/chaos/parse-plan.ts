@@ -207,12 +207,10 @@ function parseObjectCheck(reader: PlanReader): Check {
     wanted = { type: condition.text('type'), status: condition.text('status', 'True') }
     condition.end()
   }
-  const exists = reader.boolean('exists', true)
-  if (!exists && (field !== undefined || wanted)) refusePlan(reader.at('exists'), 'is false, which excludes "field" and "condition"')
   return {
     type: 'object',
     path,
-    exists,
+    exists: reader.boolean('exists', true),
     ...(typeof field === 'string' ? { field, equals } : {}),
     ...(wanted ? { condition: wanted } : {}),
   }

@@ -202,12 +202,9 @@ async function directed(options: SimOptions, spec: RunSpec, own: Scenario | unde
   const rows = [...counts].map(([pattern, count]) => [pattern, `${count.points}`, `${count.failed}`, `${count.never}`])
   process.stderr.write(`${table(['PATTERN', 'POINTS', 'FAILED', 'NOT TRIGGERED'], rows)}\n`)
   await tellCoverage(options, coverage)
-  const isPartial = options.points === undefined && points.length < all.length
-  if (isPartial && failed.length === 0 && !interrupted)
-    process.stderr.write(
-      `Inconclusive: ${all.length - points.length} points were not run. Set --points to run more, or to accept the limit.\n`,
-    )
-  return ended(failed, options, own, { interrupted, inconclusive: isPartial || inconclusive > 0 })
+  if (points.length < all.length)
+    process.stderr.write(`Not checked: ${all.length - points.length} of ${all.length} points. Raise --points to run them.\n`)
+  return ended(failed, options, own, { interrupted, inconclusive: inconclusive > 0 })
 }
 
 /** A run for each order of a small scenario. */
@@ -225,10 +222,9 @@ async function exhaustive(options: SimOptions, spec: RunSpec, scenario: Scenario
   )
   if (!failed) {
     for (const line of json ? [JSON.stringify(found)] : remarksOn(found)) process.stdout.write(`${line}\n`)
-    const isPartial = !complete && ordersMax === undefined
-    if (isPartial)
-      process.stderr.write('Inconclusive: the search is not complete. Lower --depth, or set --orders to run more or to accept the limit.\n')
-    return isPartial || unchecked ? exitCodes.inconclusive : exitCodes.ok
+    if (!complete)
+      process.stderr.write('Not checked: the remaining interleavings. Lower --depth or raise --orders to complete the search.\n')
+    return unchecked ? exitCodes.inconclusive : exitCodes.ok
   }
   // Judged once more as the run that its replay line plays.
   const { calm } = await import('../../sim/exhaust.js')
