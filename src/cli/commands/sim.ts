@@ -106,15 +106,14 @@ function checkOptions({
   coverage,
   log,
   plan,
-  schedule,
 }: SimOptions): void {
   const refuse = (option: string, why: string): never => {
     throw new CodedError('InvalidOption', `Cannot use --${option}: ${why}`, { details: { option } })
   }
   if (log !== undefined && ((seeds ?? 1) !== 1 || untilFail || strategy === 'directed' || strategy === 'exhaustive'))
     refuse('log', 'it requires a single run')
-  if ((strategy === 'directed' || strategy === 'exhaustive') && (plan ?? schedule) !== undefined)
-    refuse(plan === undefined ? 'schedule' : 'plan', `--strategy ${strategy} chooses the faults and the order of events itself`)
+  // The plan would replace the fault of every point.
+  if (strategy === 'directed' && plan !== undefined) refuse('plan', '--strategy directed chooses the faults itself')
   if (scenario !== undefined && scenarioFile !== undefined) refuse('scenario-file', 'it conflicts with --scenario')
   const isDirected = strategy.startsWith('directed')
   if (target && !isDirected) refuse('target', 'it requires --strategy directed')

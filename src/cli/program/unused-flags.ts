@@ -15,7 +15,7 @@ const rules: Readonly<Record<string, readonly Rule[]>> = {
   federation: [[['--name'], ({ kubeconfig }) => kubeconfig, 'with --kubeconfig']],
   sim: [
     [['--verbose'], (options) => isSearch(options) || options['untilFail'] || options['seeds'] > 1, 'on several runs'],
-    [['--plan', '--schedule', '--shrink'], ({ strategy }) => strategy === 'exhaustive', 'with --strategy exhaustive'],
+    [['--plan', '--schedule'], ({ strategy }) => strategy === 'exhaustive', 'with --strategy exhaustive'],
   ],
   step: [
     [['--fixed'], ({ lesson }) => !lesson, 'without --lesson'],
