@@ -30,7 +30,7 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
     // As for any other request, a client that ends its side before the response is gone.
     const leave = (): void => void socket.destroy()
     socket.on('error', leave).once('end', leave)
-    watchWhilePaused(socket)
+    destroyAfterReset(socket)
     await ownTurn()
     const reply = await serve(incoming)
     if (socket.destroyed) return discard(reply)
@@ -54,11 +54,14 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
   }
 }
 
-const pausedCheckMs = 1_000
+const resetCheckMs = 1_000
 
-/** Node does not see a reset on a socket that it has paused for a slow reader. An empty write does, and sends nothing. */
-function watchWhilePaused(socket: Duplex): void {
-  const timer = setInterval(() => socket.isPaused() && socket.writable && socket.write(''), pausedCheckMs).unref()
+/**
+ * Node does not see a reset on a socket that it is not reading, and TLS hides the failure of an empty write. getpeername(2) fails after
+ * a reset, but `remoteAddress` caches its result, so this uses the handle.
+ */
+function destroyAfterReset(socket: Duplex & { _handle?: { getpeername?(out: object): number } | null }): void {
+  const timer = setInterval(() => socket.writable && socket._handle?.getpeername?.({}) && socket.destroy(), resetCheckMs).unref()
   socket.once('close', () => clearInterval(timer))
 }
 
