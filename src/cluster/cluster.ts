@@ -5,6 +5,7 @@ import { CodedError, messageOf } from '../base/errors.js'
 import { requireRealTimers } from '../kernel/thread/real-time.js'
 import { describeActors, killActor } from './actor-info.js'
 import { readArgumentFile } from './drivers/argument-files.js'
+import { withCheckedCalls } from './drivers/check-calls.js'
 import { checkOptions } from './drivers/check-options.js'
 import { readManifests } from './drivers/manifests.js'
 import { chooseRuntime } from './drivers/runtime.js'
@@ -44,7 +45,7 @@ export async function createCluster(given: ClusterOptions = {}, onProgress: (pro
     onAbort(signal, () => void lifecycle.stop(), lifecycle.stopping)
     // The test API's code loads while the threads start.
     const [started, { createTestApi }] = await Promise.all([lifecycle.start(), import('./testing/test-api.js')])
-    const cluster = clusterOf(lifecycle, started, await createTestApi(started, manifests))
+    const cluster = withCheckedCalls(clusterOf(lifecycle, started, await createTestApi(started, manifests)))
     await lifecycle.mergeKubeconfig(started)
     await markStoreStarted(started.dataDir)
     signal?.throwIfAborted()

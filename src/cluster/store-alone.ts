@@ -8,6 +8,7 @@ import { sleep } from '../base/clock.js'
 import { CodedError, messageOf } from '../base/errors.js'
 import { limits } from '../base/limits.js'
 import { createRandom } from '../base/random.js'
+import { withCheckedOptions } from '../kernel/drivers/option-types.js'
 import { createSupervisor, type SupervisionEvent, type Supervisor } from '../kernel/supervision/supervisor.js'
 import { createThreadHost, type ThreadHost } from '../kernel/thread/host.js'
 import { createSystemClock, randomSeed } from '../kernel/thread/platform.js'
@@ -55,7 +56,7 @@ export async function createStore(options: StoreOptions = {}): Promise<Store> {
     const store = await run.start(options)
     signal?.throwIfAborted()
     onAbort(signal, () => void run.stop(), run.stopping.signal)
-    return store
+    return withCheckedOptions('store', store, { kill: ['rejects', 'value'], crashes: ['throws'], stop: ['rejects'] })
   } catch (error) {
     await run.stop()
     if (signal?.aborted) throw new CodedError('Aborted', 'Cannot start the store: aborted', { cause: signal.reason })

@@ -3,6 +3,7 @@ import t from 'tap'
 import { startDashboard } from '../../src/dashboard/drivers/dashboard.js'
 import { openImageStore } from '../../src/index.js'
 import { simulate } from '../../src/jobs/simulator.js'
+import { leaveCluster } from '../../src/join/drivers/join.js'
 import { startCluster } from '../support/cluster.js'
 import { configMap, widgetCrd } from '../support/manifests.js'
 
@@ -49,9 +50,13 @@ t.test('a wrong type, or dryRun where it cannot work, is refused before anything
     [() => cluster.reset(undefined, { dryRun }), /cluster.reset\(\): dryRun is not supported/],
     [() => cluster.chaos.inject({ type: 'kill', actors: 'apiserver' }, { dryRun }), /dryRun is not supported/],
     [() => images.prune({ dryRun }), /images.prune\(\): dryRun is not supported/],
+    [() => cluster.kill('apiserver', { dryRun }), /cluster.kill\(\): dryRun is not supported/],
+    [() => cluster.store.defragment({ dryRun }), /dryRun is not supported/],
+    [() => leaveCluster({ dataDir: 'none', dryRun }), /leaveCluster\(\): dryRun is not supported/],
     [() => startDashboard(cluster, { signal: 1 }), /signal is 1/],
   ])
     await t.rejects(call(), { code: 'InvalidOption', message }, String(call))
+  t.throws(() => cluster.journal({ kind: 'events' }), { code: 'InvalidOption', message: /one of log, event/ })
   await t.rejects(client.get('cm/refused'), { code: 'NotFound' })
 })
 

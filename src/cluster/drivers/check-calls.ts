@@ -94,3 +94,31 @@ export function withCheckedTestApi<Api extends TestApi & Pick<Cluster, 'chaos'>>
   })
   return cluster
 }
+
+/** The methods that withCheckedTestApi() does not cover. */
+export function withCheckedCalls(cluster: Cluster): Cluster {
+  withCheckedOptions('cluster.store', cluster.store, {
+    status: ['rejects'],
+    members: ['rejects'],
+    changeMember: ['rejects', 'value', 'value'],
+    moveLeader: ['rejects', 'value'],
+    snapshot: ['throws'],
+    defragment: ['rejects'],
+  })
+  withCheckedOptions('cluster.federation', cluster.federation, {
+    join: ['rejects', 'value', { ...call, kubeconfig: string, context: string, labels: object }],
+    unjoin: ['rejects', 'value', { ...call, keepResources: boolean }],
+    members: ['rejects', call],
+  })
+  withCheckedOptions<Omit<Cluster, keyof TestApi>>('cluster', cluster, {
+    status: ['rejects'],
+    actors: ['rejects'],
+    crashes: ['throws'],
+    kill: ['rejects', 'value'],
+    restart: ['rejects', 'value'],
+    journal: ['throws', journalQuery],
+    trace: ['throws', { signal, recordsMax: number }],
+    stop: ['rejects'],
+  })
+  return cluster
+}

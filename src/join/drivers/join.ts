@@ -6,8 +6,10 @@ import { ApiError } from '../../api/meta/status.js'
 import { onAbort } from '../../base/abort.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { describeActors, killActor } from '../../cluster/actor-info.js'
+import { journalQuery } from '../../cluster/drivers/check-calls.js'
 import { openDataDir } from '../../cluster/drivers/data-dir.js'
 import { statusOf } from '../../cluster/status/types.js'
+import { checkCall, required, string, withCheckedOptions } from '../../kernel/drivers/option-types.js'
 import { removeTree } from '../../kernel/drivers/user-namespace.js'
 import { requireRealTimers } from '../../kernel/thread/real-time.js'
 import type { JoinedNode, JoinOptions } from '../types.js'
@@ -29,7 +31,14 @@ export async function joinCluster(options: JoinOptions = {}): Promise<JoinedNode
     checkJoinOptions(options)
     if (options.signal?.aborted) throw new CodedError('Aborted', 'aborted')
     onAbort(options.signal, stopQuietly, lifecycle.stopping)
-    return nodeOf(lifecycle, await lifecycle.start())
+    return withCheckedOptions('node', nodeOf(lifecycle, await lifecycle.start()), {
+      status: ['rejects'],
+      actors: ['rejects'],
+      crashes: ['throws'],
+      kill: ['rejects', 'value'],
+      journal: ['throws', journalQuery],
+      stop: ['rejects'],
+    })
   } catch (error) {
     await stopQuietly()
     const code = error instanceof ApiError ? 'JoinRefused' : error instanceof CodedError ? error.code : 'StartFailed'
@@ -71,7 +80,9 @@ function nodeOf(lifecycle: NodeLifecycle, started: StartedNode): JoinedNode {
  * Removes a stopped node's pods, network configuration and files from this host, and resolves with the node's name. The data directory
  * goes too, unless it holds other files. The Node object stays until an administrator deletes it.
  */
-export async function leaveCluster({ dataDir: path }: { readonly dataDir: string }): Promise<string> {
+export async function leaveCluster(options: { readonly dataDir: string }): Promise<string> {
+  checkCall('leaveCluster()', options ?? {}, { dataDir: required(string) })
+  const path = options.dataDir
   const noNode = new CodedError('DataDirUnusable', `Cannot leave the cluster: ${path} is not the data directory of a node`)
   if (!existsSync(join(path, 'state.json'))) throw noNode
   const dataDir = await openDataDir(path)
