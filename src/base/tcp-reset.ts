@@ -29,3 +29,14 @@ export function wasReset(socket: Probed): boolean {
   if (isWritableTcp(socket)) socket.write(new Uint8Array(0))
   return socket.errored !== null
 }
+
+/** Also for TLS, which hides the failure of an empty write. `remoteAddress` caches getpeername(2), so this asks the handle. */
+export function isDisconnected(socket: object): boolean {
+  const { _handle } = socket as { _handle?: { getpeername?(out: object): number } | null }
+  return Boolean(_handle?.getpeername?.({}))
+}
+
+/** A TLS socket that was reset right after its handshake reports a normal end, and its writes never finish. */
+export function destroyIfEndedByReset(socket: { once(event: 'end', listener: () => void): unknown; destroy(): unknown }): void {
+  socket.once('end', () => isDisconnected(socket) && socket.destroy())
+}

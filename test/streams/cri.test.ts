@@ -24,11 +24,12 @@ async function join(token) {
 await testStreams(t, { runtime: 'cri', remote: { upArguments: ['--advertise-address', bridgeAddress], join } }, (kind, ending, phase) => {
   // The API server connects to the pod itself.
   if (kind === 'proxy' && ending === 'kill the kubelet') return 'skip'
-  // containerd serves these, and does not end one whose input it cannot deliver, or whose pod has lost its network with data unsent.
+  // containerd serves these, and does not end one whose input it cannot deliver.
   if (['exec', 'attach', 'port-forward'].includes(kind) && phase === 'server not reading' && !/kubelet|API/.test(ending)) return 'skip'
   // Busy exec sessions can delay its report of a container's exit.
   if (/exec|terminal/.test(kind) && phase !== 'idle' && /exit|delete/.test(ending)) return 'skip'
-  if (kind === 'port-forward' && phase === 'client not reading' && /exit|delete/.test(ending)) return 'skip'
+  // A pod that loses its network with data unsent never sends its FIN. Only a keep-alive ends such a connection, after half a minute.
+  if (['port-forward', 'proxy', 'ingress'].includes(kind) && phase === 'client not reading' && /exit|delete/.test(ending)) return 'skip'
   // It closes a forwarded connection a second after a half-close.
   if (kind === 'port-forward' && phase === 'half-closed') return 'any'
 })

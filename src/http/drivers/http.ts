@@ -9,6 +9,7 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { CodedError, messageOf } from '../../base/errors.js'
 import { keepAliveIdleMs } from '../../base/keep-alive.js'
+import { destroyIfEndedByReset } from '../../base/tcp-reset.js'
 import type { Listener, Listening, ListenOptions } from '../listener.js'
 import { httpLimits } from './http-limits.js'
 import { type Answer, createHttp2Server, type Http2Server } from './http2.js'
@@ -66,6 +67,7 @@ export const httpListener: Listener = {
     const [http1] = server.listeners('secureConnection')
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
+      destroyIfEndedByReset(socket)
       if (socket.alpnProtocol === 'h2') return http2.accept(socket)
       http1?.call(server, socket)
       parseFromStream(socket)

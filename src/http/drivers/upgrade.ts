@@ -5,6 +5,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { limits } from '../../base/limits.js'
+import { isDisconnected } from '../../base/tcp-reset.js'
 import type { Incoming, Reply, Serve } from '../listener.js'
 import { duplexOf } from './byte-duplex.js'
 import { outletOf } from './outlet.js'
@@ -56,12 +57,9 @@ export function createUpgrader(serve: Serve, closing: AbortSignal, incomingOf: (
 
 const resetCheckMs = 1_000
 
-/**
- * Node does not see a reset on a socket that it is not reading, and TLS hides the failure of an empty write. getpeername(2) fails after
- * a reset, but `remoteAddress` caches its result, so this uses the handle.
- */
-function destroyAfterReset(socket: Duplex & { _handle?: { getpeername?(out: object): number } | null }): void {
-  const timer = setInterval(() => socket.writable && socket._handle?.getpeername?.({}) && socket.destroy(), resetCheckMs).unref()
+/** Node does not see a reset on a socket that it is not reading. */
+function destroyAfterReset(socket: Duplex): void {
+  const timer = setInterval(() => socket.writable && isDisconnected(socket) && socket.destroy(), resetCheckMs).unref()
   socket.once('close', () => clearInterval(timer))
 }
 

@@ -6,6 +6,7 @@ import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { createSecureContext, DEFAULT_CIPHERS, type SecureContext } from 'node:tls'
 import { sniPreferences } from '../../../base/sni.js'
+import { destroyIfEndedByReset } from '../../../base/tcp-reset.js'
 import { listenAddress } from '../class.js'
 import type { Forward, IngressServer, KeyPair, Reply, RequestTarget, Router, Scheme } from '../server.js'
 import { type Dial, ReverseProxy } from './proxy.js'
@@ -84,7 +85,7 @@ export class HttpIngressServer implements IngressServer {
       key: this.#defaultKeyPair.key,
       ...sniPreferences('ec', DEFAULT_CIPHERS),
       SNICallback: (name, done) => done(null, this.#contextOf(this.#router.certificate(name.toLowerCase()) ?? this.#defaultKeyPair)),
-    })
+    }).on('secureConnection', destroyIfEndedByReset)
   }
 
   #contextOf(pair: KeyPair): SecureContext {
