@@ -11,7 +11,7 @@ import {
   signal,
   string,
   withCheckedOptions,
-} from '../kernel/drivers/option-types.js'
+} from '../kernel/thread/option-types.js'
 
 const transfer = { signal, onProgress: callback }
 

@@ -23,7 +23,7 @@ import {
   string,
   strings,
   type Type,
-} from '../kernel/drivers/option-types.js'
+} from '../kernel/thread/option-types.js'
 import { nextTurn, rejectionScope } from '../kernel/thread/platform.js'
 import { createJobPool } from '../kernel/thread/pool.js'
 import { type Exhausted, exhaust } from '../sim/exhaust.js'

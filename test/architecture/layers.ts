@@ -27,7 +27,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     may: ['base', 'api', 'chaos', 'client'],
     also: [
       '^src/sim/(run|exhaust|tally|crash-watch|own-scenario|own-controller|stagehand|scenarios/(scenario|catalogue))[.]ts$',
-      '^src/kernel/(thread/(platform|pool)|drivers/option-types)[.]ts$',
+      '^src/kernel/thread/(platform|pool|option-types)[.]ts$',
       '^src/cluster/entries[.]ts$',
       '^src/user-actors/(definition|simulation)[.]ts$',
     ],

@@ -12,7 +12,7 @@ import {
   string,
   type Type,
   withCheckedOptions,
-} from '../../kernel/drivers/option-types.js'
+} from '../../kernel/thread/option-types.js'
 import type { JournalQuery } from '../journal.js'
 import type { TestApi } from '../testing/types.js'
 import type { Cluster } from '../types.js'

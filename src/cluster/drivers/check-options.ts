@@ -14,7 +14,7 @@ import {
   string,
   strings,
   type Type,
-} from '../../kernel/drivers/option-types.js'
+} from '../../kernel/thread/option-types.js'
 import type { ClusterOptions } from '../options.js'
 
 const etcd: Type = { ...object, fields: { endpoints: required(strings), ca: string, certificate: string, key: string, prefix: string } }
