@@ -123,7 +123,7 @@ t.test('troupe sim', { timeout }, async (t) => {
     [['--scenario-file', 'exit.mjs', '--seeds', '2'], 1, /Seed 1 ended without a result.*\nreplay: /],
     [['--scenario-file', 'idle.mjs', '--seeds', '2'], 7, /INCONCLUSIVE .*\nnot checked: drop\(\) of casts from a to a/],
     [['--scenario', 'race', '--plan', never], 7, /INCONCLUSIVE .*\nnot checked: /],
-    [['--scenario', 'race', '--strategy', 'exhaustive', '--plan', never], 2, /Cannot use --plan/],
+    [['--scenario', 'race', '--strategy', 'directed', '--plan', never], 2, /Cannot use --plan/],
   ]) {
     const [exit, text] = await new Promise((resolve) =>
       execFile(process.execPath, [main, 'sim', ...args], { cwd }, (error, stdout, stderr) => resolve([error?.code ?? 0, stdout + stderr])),
