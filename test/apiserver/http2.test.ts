@@ -173,14 +173,14 @@ test('a feed is taken from as long as it has something, and closed whoever ends 
   t.strictSame([all, alone.closed], [['1', '2'], 1], 'it is an AsyncIterable too')
 })
 
-test('a server that closes ends streams and finishes what is whole', async (t) => {
+test('a closing server ends a watch, cuts any other stream, and finishes a response', async (t) => {
   let finish = () => {}
   const { session, listening } = await listen(t, async ({ url, signal }) => {
     async function* chunks() {
       yield 'begun'
       await new Promise((resolve) => signal.addEventListener('abort', resolve))
     }
-    if (url === '/watch') return { type: 'stream', status: 200, headers: {}, chunks: chunks() }
+    if (url !== '/') return { type: 'stream', status: 200, headers: {}, chunks: chunks(), isResumable: url === '/watch' }
     await new Promise<void>((resolve) => {
       finish = resolve
     })
@@ -189,10 +189,14 @@ test('a server that closes ends streams and finishes what is whole', async (t) =
   const watch = session.request({ ':path': '/watch' })
   const watched = answerTo(watch)
   await new Promise((resolve) => watch.once('response', resolve))
+  const log = session.request({ ':path': '/log' })
+  const cut = t.rejects(answerTo(log), /NGHTTP2_INTERNAL_ERROR/, 'an incomplete log does not look complete')
+  await once(log, 'response')
   const slow = ask(session, { ':path': '/' })
   await new Promise((resolve) => session.ping(resolve))
   const closed = listening.close(60_000)
-  t.equal(String((await watched).body), 'begun', 'a stream ends well')
+  t.equal(String((await watched).body), 'begun', 'a watch ends normally')
+  await cut
   finish()
   t.equal(String((await slow).body), 'done')
   await closed
