@@ -74,7 +74,7 @@ export async function up(given: UpOptions, command: readonly string[]): Promise<
   if (running && options.restore !== undefined)
     throw new CodedError('NotEmpty', `Cannot restore: cluster "${options.name}" is running. Choose another --name`)
   if (running) {
-    process.stderr.write(`Cluster "${options.name}" is already running\n`)
+    process.stderr.write(`Cluster "${options.name}" is already running. Options for its start take effect only after "troupe down".\n`)
     if (options.kubeconfig) await mergeRunning(running, options.kubeconfig)
     announce(running, options)
     return exitCodes.ok

@@ -14,7 +14,7 @@ const nestingMax = 32
 const invalid = (origin: string, problem: string): CodedError => new CodedError('InvalidManifest', `Cannot read ${origin}: ${problem}`)
 const isKustomization = (file: string): boolean => kustomizationNames.includes(basename(file))
 
-/** Lists are flattened. As in kubectl, an empty file is an error unless another source has objects. Throws 'FileUnusable' or 'InvalidManifest'. */
+/** Lists are flattened. A file without objects gets a process warning, unless another source has some. Throws 'FileUnusable' or 'InvalidManifest'. */
 export async function readManifests(source: ManifestSource, signal?: AbortSignal): Promise<Unstructured[]> {
   const parts: Unstructured[][] = []
   let path: string | undefined
@@ -26,7 +26,8 @@ export async function readManifests(source: ManifestSource, signal?: AbortSignal
     else parts.push(await readPath((path = text), signal))
   }
   const objects = parts.flat()
-  if (objects.length === 0 && path !== undefined) throw invalid(`"${path}"`, 'it is empty, or contains no Kubernetes object')
+  if (objects.length === 0 && path !== undefined)
+    process.emitWarning(`"${path}" is empty, or contains no Kubernetes object`, 'TroupeWarning', 'TROUPE_EMPTY_MANIFEST')
   return objects
 }
 
