@@ -53,12 +53,16 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
     const crypto = await ports.createCrypto({ signing: config.serviceAccountKey, verifying: config.serviceAccountPublicKeys ?? [] })
     const registry = builtinRegistry(config)
     let address = { host: config.host, port: config.port }
+    // The port is needed to build the pipeline, so requests can arrive before it exists.
     let pipeline: Pipeline | undefined
+    let onBuilt: (built: Pipeline) => void = () => {}
+    const building = new Promise<Pipeline>((resolve) => (onBuilt = resolve))
+    const serve: Pipeline['serve'] = (incoming) => pipeline?.serve(incoming) ?? building.then((built) => built.serve(incoming))
     const { goawayChance = 0 } = config
     const chance = context.random.fork('goaway')
     const listening = await ports.listener?.listen({
       ...config,
-      serve: withBrowserHeaders((incoming) => (pipeline as Pipeline).serve(incoming), config, context.ids),
+      serve: withBrowserHeaders(serve, config, context.ids),
       onUnsent: (error) => context.log.error('Cannot send a response', { error: messageOf(error) }),
       ...(goawayChance > 0 ? { dismisses: () => chance.chance(goawayChance) } : {}),
     })
@@ -120,6 +124,7 @@ export const apiServerActor: Behaviour<ApiServerProtocol, ApiServerConfig, ApiSe
       flags: config.flags,
       serverAddress: () => `${config.advertiseAddress ?? address.host}:${address.port}`,
     })
+    onBuilt(pipeline)
     const terminate = async (): Promise<void> => {
       await listening?.close(drainMs)
       await audit?.close()
