@@ -5,13 +5,15 @@ import { isolated, missingForOci } from '../support/oci.js'
 
 const timeout = 600_000
 t.setTimeout(3 * timeout)
-for (const [identity, file] of [
-  ['single-uid', 'oci-cases'],
-  ['root', 'oci-cases'],
-  ['single-uid', 'oci-paths'],
+const cases = new URL('./oci-cases.js', import.meta.url)
+const paths = new URL('./oci-paths.js', import.meta.url)
+for (const [name, identity, file] of [
+  ['faults', 'single-uid', cases],
+  ['faults', 'root', cases],
+  ['paths', 'single-uid', paths],
 ])
-  t.test(`${file}, ${identity}`, { skip: missingForOci() || missingForImages([]), timeout }, async (t) => {
-    const { args, remove } = isolated(identity, new URL(`./${file}.js`, import.meta.url), { ARCHIVE: await imageArchive('busybox') })
+  t.test(`${name}, ${identity}`, { skip: missingForOci() || missingForImages([]), timeout }, async (t) => {
+    const { args, remove } = isolated(identity, file, { ARCHIVE: await imageArchive('busybox') })
     t.teardown(remove)
     await t.spawn('unshare', args, { timeout }, 'cases')
   })

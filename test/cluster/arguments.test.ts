@@ -19,6 +19,7 @@ import { controllerNames } from '../../src/cluster/topology.js'
 import { createCluster } from '../../src/index.js'
 import { pluginCatalog } from '../../src/scheduler/plugins/catalog.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
+import { expectCrash } from '../support/crashes.js'
 import { troupe } from '../support/troupe.js'
 
 t.setTimeout(120_000)
@@ -400,6 +401,7 @@ t.test('a store that cannot be decrypted is told of at once', async (t) => {
     dataDir: join(directory, 'kept'),
     kubeApiServer: { 'encryption-provider-config': config(letter) },
   })
+  expectCrash(/^apiserver crashed: .*unable to transform key/)
   const first = await createCluster(options('A'))
   await first.stop()
   await t.rejects(createCluster(options('B')), {

@@ -6,6 +6,7 @@ import { createClusterStore } from '../../src/cluster/store.js'
 import type { StoreReplicaConfig } from '../../src/store/config.js'
 import { placeOf } from '../../src/store/repair/member-id.js'
 import { openWal } from '../../src/store/wal.js'
+import { expectCrash } from '../support/crashes.js'
 import { put, type StoreWorld, storeWorld } from '../support/store-world.js'
 
 const first = Number(process.env['TROUPE_SEED'] ?? 1)
@@ -256,6 +257,7 @@ t.test('a cluster whose replicas all have empty disks, and have run before, begi
 })
 
 t.test('disks that are full, or fail to sync, end their replicas; what was acknowledged stays', async (t) => {
+  expectCrash(/crashed: .*(no space is left|input\/output error)/)
   for (const seed of seeds)
     await storeWorld({ seed: `full/${seed}`, settings: busy }, async (world) => {
       const { names, disks, random, client, clock } = world
