@@ -11,6 +11,7 @@ export type JobOutcome<Result> = { readonly result: Result } | { readonly error:
 export interface JobPool {
   /** Runs a named export of the jobs entry, which answers with a JobOutcome; jobs begin in the order of the calls. Rejects with the job's error, or when the signal is aborted. */
   run<T>(job: string, params: unknown, signal?: AbortSignal): Promise<T>
+  /** Ends the threads. Jobs that are still running reject. */
   close(): Promise<void>
 }
 
@@ -62,7 +63,8 @@ export function createJobPool({
     },
     close() {
       closed = true
-      return pool.close({ force: true })
+      // Piscina's close() waits for running jobs, and never learns of one whose thread exits meanwhile.
+      return pool.destroy()
     },
   }
 }
