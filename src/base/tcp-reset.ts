@@ -16,7 +16,7 @@ const isWritableTcp = (socket: Probed): boolean => socket.writable && socket.loc
 
 /** A TLS or unix socket cannot be reset, and is closed instead. */
 export function resetSocket(socket: TcpSocket): void {
-  // libuv cannot reset a socket during its shutdown either, and Node would then leak the descriptor.
+  // libuv cannot reset a socket during its shutdown either, and Node would then never close it, nor exit.
   if (isWritableTcp(socket)) socket.resetAndDestroy()
   else socket.destroy()
 }

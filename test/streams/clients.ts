@@ -48,7 +48,8 @@ export class Client {
   }
 
   reset() {
-    resetSocket(this.raw)
+    // The raw socket does not know of a TLS socket's shutdown. A reset during it would keep this process from ever exiting.
+    if (!this.socket.writableEnded || this.socket.writableFinished) resetSocket(this.raw)
     this.socket.destroy()
   }
 

@@ -228,6 +228,7 @@ export async function testStreams(t, options: SystemOptions, exception: Exceptio
   await round('stop the cluster', async (t) => {
     const { code, stderr } = await system.process.exited
     t.equal(code, 0)
-    t.notMatch(stderr, /Warning|Error|crash/)
+    const complaints = stderr.split('\n').filter((line) => /warning|error|crash/i.test(line) && !/runtime server died/.test(line))
+    t.same(complaints, [], 'it reports nothing but the runtime server that the test killed')
   })
 }

@@ -72,7 +72,7 @@ export async function relayTcp(from: Sockets, at: Address, destination: Destinat
       const { sockets, address } = destination()
       splice(client, await sockets.connect(address))
     } catch {
-      client.resetAndDestroy()
+      resetSocket(client)
     }
   })
 }

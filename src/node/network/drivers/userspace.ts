@@ -6,6 +6,7 @@
 
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { resetSocket } from '../../../base/tcp-reset.js'
 import type { Balancer } from '../balancer.js'
 import { type Forward, forwardKey, type Target } from '../forward.js'
 import type { Forwarder, ForwardProblem } from '../forwarder.js'
@@ -135,7 +136,7 @@ async function serveTcp(client: Socket, listener: Listener, { balancer, now, por
       failed.add(target)
     }
   }
-  client.resetAndDestroy()
+  resetSocket(client)
 }
 
 function dial({ host: ip, port }: Address, clientIp: string): Promise<Socket> {
