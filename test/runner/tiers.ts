@@ -115,6 +115,7 @@ const full = [
   'store/replica',
   'cluster/resilience',
   'cluster/library',
+  'cluster/retention',
   'chaos/kinds',
   'trace/moments',
   'controllers/devices',
