@@ -184,7 +184,7 @@ export class System {
     return actors.filter(({ state, dormant }) => state === 'running' && !dormant).length
   }
 
-  /** What Troupe's processes hold. The threads and pipes of actors are left out, because actors wake and sleep by themselves. */
+  /** What Troupe's processes hold. The threads and pipes of actors and of the spare are left out, because they come and go by themselves. */
   async holdings() {
     const { text: metrics } = await this.#rest.request('GET', '/metrics')
     const watches = metrics
@@ -196,15 +196,17 @@ export class System {
     await sleep(50)
     const pids = this.processes()
     const files = pids.flatMap((pid) => readdirSync(`/proc/${pid}/fd`).map((fd) => describe(pid, fd)))
-    const threads = pids.reduce((sum, pid) => sum + readdirSync(`/proc/${pid}/task`).length, 0)
+    const threads = pids.flatMap(threadNames)
     if (actors !== (await this.#activeActors())) return this.holdings()
+    // A cluster keeps one spare thread, and starts it a second after the last actor. A second spare would be a leak.
+    const expectedThreads = actors + Number(threads.some((name) => name.startsWith('spare ')))
     return {
       sockets: withoutPools(pids, files),
       logs: files.filter((file) => /\.log\b/.test(file)),
       watches: watches.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0),
-      threads: threads - actors,
+      threads: threads.length - expectedThreads,
       // A thread's event loop has both ends of one pipe.
-      pipes: files.filter((file) => file.startsWith('pipe:')).length - 2 * actors,
+      pipes: files.filter((file) => file.startsWith('pipe:')).length - 2 * expectedThreads,
     }
   }
 }
@@ -218,6 +220,16 @@ function withoutPools(pids: readonly number[], files: readonly string[]): string
     .map((file) => ({ file, ends: addresses.get(file.split(' ')[0]) ?? [] }))
   const own = new Set(sockets.map(({ ends }) => ends.join()))
   return sockets.filter(({ ends }) => ends.length === 0 || !own.has(ends.toReversed().join())).map(({ file, ends }) => `${file} ${ends}`)
+}
+
+function threadNames(pid: number): string[] {
+  return readdirSync(`/proc/${pid}/task`).flatMap((id) => {
+    try {
+      return readFileSync(`/proc/${pid}/task/${id}/comm`, 'utf8')
+    } catch {
+      return []
+    }
+  })
 }
 
 function describe(pid: number, fd: string): string {
