@@ -142,19 +142,22 @@ export function webSocket(address: Address, path: string, protocols: string[] = 
 const uint32 = (value: number) => Buffer.from([value >>> 24, value >>> 16, value >>> 8, value])
 const frame = (head: number, flags: number, payload: Buffer) =>
   Buffer.concat([uint32(head), uint32((flags << 24) | payload.length), payload])
-const [synStream, rstStream] = [0x80030001, 0x80030003]
+const [synStream, synReply, rstStream] = [0x80030001, 0x80030002, 0x80030003]
 
 /** What a session over SPDY needs: the headers of its streams, the index of the one that it writes to, and what it does with frames. */
 export interface SpdySession {
   readonly streams: readonly Record<string, string>[]
   readonly input: number
   readonly first?: string
+  /** It may print nothing, so it counts as flowing once the server has accepted its streams. */
+  readonly isSilent?: boolean
   receive(client: Client, stream: number, bytes: Buffer, isLast: boolean): void
 }
 
-async function runSpdy(client: Client, connection, { streams, input, first, receive }: SpdySession) {
+async function runSpdy(client: Client, connection, { streams, input, first, isSilent, receive }: SpdySession) {
   const idOf = (index: number) => 2 * index + 1
   let rest = Buffer.alloc(0)
+  let accepted = 0
   client.source = connection.on('error', () => {})
   connection.on('close', () => client.end('cut', 'the connection closed')).on('end', () => client.end('cut', 'the connection ended'))
   connection.on('data', (bytes: Buffer) => {
@@ -164,6 +167,7 @@ async function runSpdy(client: Client, connection, { streams, input, first, rece
       const head = rest.readUInt32BE(0)
       if (head < 2 ** 31) receive(client, (head - 1) / 2, payload, (rest[4] & 1) === 1)
       else if (head === rstStream) receive(client, (payload.readUInt32BE(0) - 1) / 2, Buffer.alloc(0), true)
+      else if (head === synReply && ++accepted === streams.length && isSilent) client.flowing.resolve()
       rest = rest.subarray(8 + payload.length)
     }
   })

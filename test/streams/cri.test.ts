@@ -5,7 +5,7 @@ import { missingContainerd, startContainerd } from '../support/containerd.js'
 import { bridgeAddress, enterHostNetwork, startHost } from '../support/hosts.js'
 import { imageArchive } from '../support/images.js'
 import { joinArguments, joinHost } from '../support/join.js'
-import { testStreams } from './driver.js'
+import { isEarly, testStreams } from './driver.js'
 
 await enterHostNetwork(missingContainerd)
 const host = await startHost('worker')
@@ -21,11 +21,16 @@ async function join(token) {
   return { name: host.name, pid: node.pid(), socket, restartRuntime: () => containerd.kill().then(containerd.start) }
 }
 
-await testStreams(t, { runtime: 'cri', remote: { upArguments: ['--advertise-address', bridgeAddress], join } }, (kind, ending, phase) => {
+const options = { runtime: 'cri', remote: { upArguments: ['--advertise-address', bridgeAddress], join } }
+await testStreams(t, options, (kind, ending, phase, protocol) => {
+  // If a SPDY client leaves before containerd 1.6 has accepted its streams, containerd blocks for ever in spdystream's waitWriteReply.
+  // For an attach it holds the lock on the container's output there, and never reports the container's exit.
+  if (['exec', 'attach'].includes(kind) && protocol === 'SPDY' && isEarly({ phase })) return 'skip'
   // The API server connects to the pod itself.
   if (kind === 'proxy' && ending === 'kill the kubelet') return 'skip'
   // containerd serves these, and does not end one whose input it cannot deliver.
-  if (['exec', 'attach', 'port-forward'].includes(kind) && phase === 'server not reading' && !/kubelet|API/.test(ending)) return 'skip'
+  if (['exec', 'attach', 'port-forward'].includes(kind) && phase === 'server not reading' && !/kubelet|API|client/.test(ending))
+    return 'skip'
   // Busy exec sessions can delay its report of a container's exit.
   if (/exec|terminal/.test(kind) && phase !== 'idle' && /exit|delete/.test(ending)) return 'skip'
   // A pod that loses its network with data unsent never sends its FIN. Only a keep-alive ends such a connection, after half a minute.

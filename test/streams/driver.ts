@@ -62,10 +62,10 @@ interface Stream {
 }
 
 /** Replaces an expected outcome that a runtime cannot give. 'skip' leaves the stream out of the round. */
-export type Exception = (kind: string, ending: string, phase: Phase) => Expected | 'skip' | undefined
+export type Exception = (kind: string, ending: string, phase: Phase, protocol: string) => Expected | 'skip' | undefined
 
 /** In these phases the ending races with the start of the stream, so any outcome is right. */
-const isEarly = ({ phase }: { phase: Phase }) => phase === 'requested' || phase === 'opened'
+export const isEarly = ({ phase }: { phase: Phase }) => phase === 'requested' || phase === 'opened'
 
 function streamsFor(system: System, ending: string, random: Random, exception: Exception): Stream[] {
   const isSim = system.options.runtime === 'sim'
@@ -75,11 +75,11 @@ function streamsFor(system: System, ending: string, random: Random, exception: E
       // The control plane is the same on every runtime. A simulated pod has a quiet log, ends other streams at once, and gets no ingress traffic.
       if (reaches === 'control plane' ? !isSim : isSim && !isEarly({ phase }) && !(/log/.test(name) && phase === 'idle')) return []
       if (isSim && name === 'ingress') return []
-      // The end of the input detaches from a container.
-      const override = exception(name, ending, phase) ?? (name === 'attach' && phase === 'half-closed' ? 'any' : undefined)
-      const expected = outcomes[ending] && (override ?? outcomes[ending])
-      if (expected === 'skip' || (!expected && !clientEndings[ending])) return []
       const protocol = random.pick(Object.keys(protocols))
+      // The end of the input detaches from a container.
+      const override = exception(name, ending, phase, protocol) ?? (name === 'attach' && phase === 'half-closed' ? 'any' : undefined)
+      const expected = outcomes[ending] && (override ?? outcomes[ending])
+      if (override === 'skip' || (!expected && !clientEndings[ending])) return []
       const open = () => protocols[protocol]({ system, source: sources[phase], framing })
       return { title: `${name} over ${protocol}, ${phase}`, phase, expected, open }
     }),

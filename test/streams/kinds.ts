@@ -63,20 +63,17 @@ function endWithStatus(client: Client, bytes: Buffer) {
   client.end(JSON.parse(String(bytes)).status === 'Success' ? 'complete' : 'cut', String(bytes))
 }
 
-/** `flowing` resolves on opening if the session may print nothing. */
+/** If the session may print nothing, `flowing` resolves when the server has accepted it. */
 function remoteCommand(pathOf: (request: Request) => string, { isSilent = false } = {}) {
   const query = '&stdin=1&stdout=1&stderr=0'
   const session: SpdySession = {
     streams: ['error', 'stdin', 'stdout'].map((streamtype) => ({ streamtype })),
     input: 1,
+    isSilent,
     receive: (client, stream, bytes) => bytes.length > 0 && (stream === 0 ? endWithStatus(client, bytes) : client.flowing.resolve()),
   }
-  const started = (client: Client) => {
-    if (isSilent) client.opened.then(client.flowing.resolve)
-    return client
-  }
   return {
-    SPDY: (request: Request) => started(spdy(request.system.api, pathOf(request) + query, 'v4.channel.k8s.io', session)),
+    SPDY: (request: Request) => spdy(request.system.api, pathOf(request) + query, 'v4.channel.k8s.io', session),
     WebSocket(request: Request) {
       const client = webSocket(request.system.api, pathOf(request) + query, ['v5.channel.k8s.io', 'v4.channel.k8s.io'], (message) => {
         if (message.length < 2) return
@@ -85,7 +82,8 @@ function remoteCommand(pathOf: (request: Request) => string, { isSilent = false 
       })
       client.write = (bytes, done) => client.webSocket.send(Buffer.concat([Buffer.of(0), bytes]), done)
       client.halfClose = () => client.webSocket.send(Buffer.of(255, 0))
-      return started(client)
+      if (isSilent) client.opened.then(client.flowing.resolve)
+      return client
     },
   }
 }
