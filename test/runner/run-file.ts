@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path'
 import { Parser } from 'tap-parser'
 import { describeCrashes } from '../../src/base/crash-report.js'
 import { unexpectedInLog } from '../support/crashes.js'
+import { toSourcePositions } from './source-positions.js'
 
 export interface FileResult {
   readonly file: string
@@ -20,7 +21,7 @@ export interface FileResult {
 const timeoutSeconds = 1_200
 
 function describeFailure({ fullname, diag }): string {
-  const place = diag?.at?.fileName ? ` (${diag.at.fileName}:${diag.at.lineNumber})` : ''
+  const place = diag?.at?.fileName ? ` (${diag.at.fileName}:${diag.at.lineNumber}:${diag.at.columnNumber})` : ''
   const details = String(diag?.diff ?? diag?.stack ?? '')
     .split('\n')
     .slice(0, 30)
@@ -45,7 +46,7 @@ function createCrashLog(): string {
 export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
   const crashLog = createCrashLog()
-  const child = spawn(process.execPath, ['--enable-source-maps', join(root, `${file}.test.js`)], {
+  const child = spawn(process.execPath, [join(root, `${file}.test.js`)], {
     env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, TAP: '1', TROUPE_CRASH_LOG: crashLog },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: (timeoutSeconds + 60) * 1000,
@@ -76,5 +77,5 @@ export async function runFile(root: string, file: string): Promise<FileResult> {
   rmSync(dirname(crashLog), { recursive: true })
   if (crashes) result.failures.push(crashes)
   if (result.passed + result.failures.length + result.skips.length === 0) result.failures.push('the file made no assertion')
-  return { ...result, seconds: Math.round((performance.now() - startedAt) / 1000) }
+  return { ...result, failures: result.failures.map(toSourcePositions), seconds: Math.round((performance.now() - startedAt) / 1000) }
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { transformSync } from 'esbuild'
 import t from 'tap'
 import { runFile } from './run-file.js'
 import { summarize } from './summary.js'
@@ -47,6 +48,13 @@ t.test('a file fails when a cluster logs a crash that the file did not declare',
   })
   t.match((await runFile(root, 'undeclared')).failures, [/dns crashed: boom/])
   t.strictSame((await runFile(root, 'declared')).failures, [])
+})
+
+t.test('a failure names its line in the source, and other positions stay as they are', async (t) => {
+  const source = "import t from 'tap'\ntype Removed = 1\n\n\nt.equal(1, 2, 'at missing.js:7:1')\n"
+  const { code, map } = transformSync(source, { loader: 'ts', sourcefile: 'mapped.test.ts', sourcemap: 'external' })
+  const root = t.testdir({ 'package.json': '{"type":"module"}', 'mapped.test.js': code, 'mapped.test.js.map': map })
+  t.match((await runFile(root, 'mapped')).failures, [/^at missing\.js:7:1 \(\S*mapped\.test\.ts:5:3\)/])
 })
 
 t.test('every file is in exactly one tier', async (t) => {
