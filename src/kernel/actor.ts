@@ -293,7 +293,7 @@ class Actor implements RunningActor, SessionHost {
     if (!address) return undefined
     const open = this.#sessions.get(name)
     if (open?.open && open.isWith(address)) return open
-    const session = new Session(this, name, ++this.#sessionCount)
+    const session = new Session(this, name, ++this.#sessionCount, address.incarnation)
     this.#sessions.set(name, session)
     this.#open.add(session)
     this.#platform.connect(address).then(
@@ -430,6 +430,8 @@ class Actor implements RunningActor, SessionHost {
 
   #drop(address: Address): void {
     const session = this.#sessions.get(address.name)
+    // A session with the successor must stay: an actor whose link closes takes its peer for dead.
+    if ((session?.dialled ?? address.incarnation) !== address.incarnation) return
     if (session?.open && session.isWith(address)) session.shut('ActorDown', 'it died')
   }
 

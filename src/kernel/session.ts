@@ -51,6 +51,8 @@ export class Session {
   readonly peerName: string
   /** Unique among the sessions of its actor. */
   readonly serial: number
+  /** The incarnation that this side asked to connect to. Undefined if the peer connected. */
+  readonly dialled: number | undefined
   readonly #host: SessionHost
   #link: Link | undefined
   #state: 'connecting' | 'open' | 'closed' = 'connecting'
@@ -66,10 +68,11 @@ export class Session {
   readonly #cancelledEarly = new Set<number>()
   #lastStarted = 0
 
-  constructor(host: SessionHost, peerName: string, serial: number) {
+  constructor(host: SessionHost, peerName: string, serial: number, dialled?: number) {
     this.#host = host
     this.peerName = peerName
     this.serial = serial
+    this.dialled = dialled
   }
 
   get open(): boolean {
