@@ -108,6 +108,10 @@ t.test('faults, an alarm and deleted files', async (t) => {
   rmSync(join(cluster.dataDir, 'store-3'), { recursive: true })
   await reports(t, cluster, /^data-directory: Files were deleted .*: store-3/)
   await cluster.kill('store-3')
+  // Until its successor has opened the new directory, deleting that would crash it.
+  await until('store-3 runs again', async () =>
+    (await cluster.actors()).some(({ name, state, restarts }) => name === 'store-3' && state === 'running' && restarts > 0),
+  )
   await recovers(t, cluster)
   rmSync(cluster.dataDir, { recursive: true })
   await reports(t, cluster, /^data-directory: .* was deleted/)
