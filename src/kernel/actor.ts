@@ -430,8 +430,6 @@ class Actor implements RunningActor, SessionHost {
 
   #drop(address: Address): void {
     const session = this.#sessions.get(address.name)
-    // A session with the successor must stay: an actor whose link closes takes its peer for dead.
-    if ((session?.dialled ?? address.incarnation) !== address.incarnation) return
     if (session?.open && session.isWith(address)) session.shut('ActorDown', 'it died')
   }
 
@@ -500,4 +498,4 @@ class Actor implements RunningActor, SessionHost {
 }
 
 /** How long a dead peer's link may take to close by itself, so that its last answers are still read. */
-const linkCloseGraceMs = 40
+export const linkCloseGraceMs = 40

@@ -52,7 +52,7 @@ export class Session {
   /** Unique among the sessions of its actor. */
   readonly serial: number
   /** The incarnation that this side asked to connect to. Undefined if the peer connected. */
-  readonly dialled: number | undefined
+  readonly #dialled: number | undefined
   readonly #host: SessionHost
   #link: Link | undefined
   #state: 'connecting' | 'open' | 'closed' = 'connecting'
@@ -72,7 +72,7 @@ export class Session {
     this.#host = host
     this.peerName = peerName
     this.serial = serial
-    this.dialled = dialled
+    this.#dialled = dialled
   }
 
   get open(): boolean {
@@ -91,7 +91,7 @@ export class Session {
 
   /** Whether this is, or is about to be, a session with this incarnation. */
   isWith({ name, incarnation }: Address): boolean {
-    return this.peerName === name && (!this.#link || this.#link.peer.incarnation === incarnation)
+    return this.peerName === name && (this.#link?.peer.incarnation ?? this.#dialled) === incarnation
   }
 
   get pending(): number {

@@ -1,5 +1,6 @@
 import { MessageChannel } from 'node:worker_threads'
 import t from 'tap'
+import { linkCloseGraceMs } from '../../src/kernel/actor.js'
 import { joinAsGuest } from '../../src/kernel/thread/guest.js'
 
 const peer = (incarnation: number) => ({ role: 'test', name: 'peer', incarnation })
@@ -45,7 +46,21 @@ t.test('a death does not close a session that is connecting to the successor, wh
   announce('up', 2)
   void call()
   // Timers fire in order, so the clean-up after the death has run by then.
-  await new Promise((resolve) => clock.after(200, resolve))
+  await new Promise((resolve) => clock.after(linkCloseGraceMs * 2, resolve))
+  const { port1, port2 } = new MessageChannel()
+  guest.post({ type: 'connected', request: requests[1], peer: peer(2), port: port1 })
+  t.equal(await new Promise((resolve) => port2.once('message', () => resolve('called')).once('close', () => resolve('closed'))), 'called')
+})
+
+t.test('a call after a restart reaches the successor, and a call before it does not', async (t) => {
+  const { guest, requests, call, announce } = await start(t)
+  const before = call()
+  announce('down', 1)
+  announce('up', 2)
+  void call()
+  t.equal(requests.length, 2, 'the successor gets a session of its own')
+  guest.post({ type: 'connected', request: requests[0] })
+  t.equal(await before, 'ActorNotRunning')
   const { port1, port2 } = new MessageChannel()
   guest.post({ type: 'connected', request: requests[1], peer: peer(2), port: port1 })
   t.equal(await new Promise((resolve) => port2.once('message', () => resolve('called')).once('close', () => resolve('closed'))), 'called')
