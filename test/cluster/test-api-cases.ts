@@ -88,6 +88,8 @@ await test('a new node reuses the addresses of a removed one, and reset stops co
 
 await test('advancing the clock ends a crash loop back-off', async (t) => {
   const containers = [{ ...container, command: ['sh', '-c', 'echo broken; exit 1'] }]
+  await cluster.clock.advance('1h')
+  const createdAt = Number(await cluster.clock.now())
   await cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'crash' }, spec: { containers } })
   // The third back-off alone is longer than the timeout of waitFor().
   for (let restarts = 1; restarts <= 4; restarts++) {
@@ -102,6 +104,10 @@ await test('advancing the clock ends a crash loop back-off', async (t) => {
     )
   }
   t.match(await cluster.diagnostics(), 'crash/main: broken')
+  const [{ restartCount, lastState }] = (await client.get('pod/crash')).status.containerStatuses
+  t.equal(restartCount, 4, 'a back-off that begins after an advance is not skipped')
+  t.ok(Date.parse(lastState.terminated.finishedAt) > createdAt - 1_000, "exits have the cluster's time, which Job back-offs count from")
+  t.equal(await client.logs('pod/crash', { sinceSeconds: 600 }), 'broken\n', 'sinceSeconds finds a line that was just written')
 })
 
 await test('an added node returns with the data directory', async (t) => {

@@ -1,11 +1,25 @@
-/** A pod's deadlines are wall-clock times. When the clock is set back, they move with it, so that no wait grows by the step. */
+/** A pod's deadlines are wall-clock times. This file keeps a step of the clock from stretching or skipping them. */
 import type { Clock } from '../../base/clock.js'
-import type { PodState } from './pod-state.js'
+import type { Runtime } from '../runtime/runtime.js'
+import type { PodState, Termination } from './pod-state.js'
 
 /** Smaller differences are rounding and slewing. */
 const stepMsMin = 1_000
 
-/** Returns a function to call before each use of the pod's deadlines. */
+/** Converts an exit's times from the runtime's clock. Back-offs of containers and Jobs count from `finishedAt`. */
+export function inKubeletTime<Exit extends Pick<Termination, 'startedAt' | 'finishedAt'>>(
+  exit: Exit,
+  runtime: Runtime,
+  clock: Clock,
+): Exit {
+  const aheadMs = runtime.now ? clock.now() - runtime.now() : 0
+  if (Math.abs(aheadMs) < stepMsMin) return exit
+  // 0 means that the time is unknown.
+  const moved = (at: number): number => at && at + aheadMs
+  return { ...exit, startedAt: moved(exit.startedAt), finishedAt: moved(exit.finishedAt) }
+}
+
+/** Returns a function to call before each use of the pod's deadlines. It moves them back when the clock has been set back. */
 export function followClockSteps(clock: Clock, state: PodState): () => void {
   let offset = clock.now() - clock.monotonic()
   return () => {

@@ -11,7 +11,7 @@ import type { Timer } from '../../base/clock.js'
 import { CodedError, messageOf } from '../../base/errors.js'
 import type { Container, RuntimeInfo, RuntimeState } from '../runtime/runtime.js'
 import { AttachLimitError } from './attachments.js'
-import { followClockSteps } from './clock-step.js'
+import { followClockSteps, inKubeletTime } from './clock-step.js'
 import { devicesRefusal } from './devices.js'
 import type { KubeletParts } from './parts.js'
 import { cleanUp, type PodGround, removeTraces, setUpVolumes, startContainer, stopContainer } from './pod-actions.js'
@@ -235,7 +235,7 @@ export function createPodWorker({ parts, pod, found, info, forgotten }: PodWorke
     if (!record || record.exit || record.last?.containerId === container.id) return
     record.user = container.user
     if (container.state.type !== 'exited' || container.state.reason === 'StartError') return
-    const { type: _, ...exit } = container.state
+    const { type: _, ...exit } = inKubeletTime(container.state, parts.runtime, clock)
     context.metrics
       .counter('kubelet_terminated_containers_total', 'Cumulative number of container terminations.')
       .add(1, { container_type: containerTypes[record.role], exit_code: String(exit.code), reason: exit.reason })

@@ -126,7 +126,7 @@ async function serveLogs(parts: StreamParts, params: LogsParams, stream: Stream<
     ? parseTime(params.sinceTime)
     : params.sinceSeconds === undefined
       ? undefined
-      : parts.context.clock.now() - params.sinceSeconds * 1000
+      : (parts.runtime.now?.() ?? parts.context.clock.now()) - params.sinceSeconds * 1000
   const formatter = createLogFormatter({ timestamps: params.timestamps ?? false, since, limitBytes: params.limitBytes })
   const ended = new AbortController()
   void stream.closed.then(() => ended.abort())

@@ -373,6 +373,11 @@ export interface ContainerStats {
 }
 
 export interface Runtime {
+  /**
+   * The time that stamps containers and log lines, in milliseconds since the epoch. It is the machine's, so it differs from the kubelet's
+   * after a clock advance or a clock fault. Absent where the runtime uses the kubelet's clock.
+   */
+  now?(): number
   info(): Promise<RuntimeInfo>
   /** Sandboxes and containers of this kubelet's node, dead ones included until they are removed. */
   list(): Promise<RuntimeState>

@@ -31,6 +31,7 @@ export function connectRuntime({ socket: path, node }: RuntimeClientOptions): Ru
   const control = openControl(path, node, emit)
   const { call } = control
   return {
+    now: () => Date.now(),
     info: () => call('info', {}),
     list: () => call('list', {}),
     watch(listener) {

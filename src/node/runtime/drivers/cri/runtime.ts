@@ -66,6 +66,7 @@ export function connectCriRuntime(options: CriOptions): Runtime {
       containers: await Promise.all(ids.map((id) => writtenBytes(id).catch(() => 0))),
       directories: await Promise.all(directories.map(directoryBytes)),
     }),
+    now: () => Date.now(),
     mountMemory,
     readVolumeFile,
     readLog: readLogFile,
