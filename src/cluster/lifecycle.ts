@@ -111,7 +111,7 @@ export class Lifecycle {
       settings = await (await import('./drivers/shared-etcd.js')).admitHost({ settings, options, dataDir, warn, signal })
     this.#settings = settings
     signal.throwIfAborted()
-    const prepared = await prepare(settings, options, dataDir, warn)
+    const prepared = await prepare(settings, options, dataDir, warn, signal)
     this.#isFounding = prepared.surroundings.store?.founding === true
     signal.throwIfAborted()
     this.#progress({ step: 'certificates', done: 1, of: 1 })

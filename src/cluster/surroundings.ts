@@ -28,7 +28,13 @@ export interface Prepared {
 
 type Warn = (message: string) => void
 
-export async function prepare(settings: ClusterSettings, options: ClusterOptions, dataDir: DataDir, warn: Warn): Promise<Prepared> {
+export async function prepare(
+  settings: ClusterSettings,
+  options: ClusterOptions,
+  dataDir: DataDir,
+  warn: Warn,
+  signal: AbortSignal,
+): Promise<Prepared> {
   if (process.platform === 'win32' && hasContainers(settings))
     throw new CodedError('RuntimeUnavailable', 'Cannot run containers on Windows. Use the sim runtime, a cluster with 0 nodes, or WSL 2.')
   // As an ordinary cluster, it would run the templates itself.
@@ -49,7 +55,7 @@ export async function prepare(settings: ClusterSettings, options: ClusterOptions
   const frontProxy = await keptFrontProxy(dataDir, name, warn)
   const reserved = [...servers, ...(etcd?.access.endpoints ?? [])].map((url) => Number(url.split(':').at(-1)))
   const nameServer = await placeNameServer(settings, reserved)
-  const externalEtcd = await openExternalEtcd(dataDir, settings)
+  const externalEtcd = await openExternalEtcd(dataDir, settings, signal)
   const surroundings: Surroundings = {
     directory: dataDir.path,
     pki,

@@ -104,11 +104,12 @@ await t.test('a kill during the first writes does not block the next start', asy
 })
 
 await t.test('a detached start ends with its command, or on troupe down', async (t) => {
-  // An etcd that accepts connections and never responds keeps the start waiting.
+  // An etcd that accepts connections and never responds keeps the start waiting, for two seconds per endpoint.
+  const endpoints = Array(60).fill('http://127.0.0.1:2379').join(',')
   const silent = createServer((socket) => socket.on('error', () => {}).unref())
   await once(silent.listen(2379, '127.0.0.1').unref(), 'listening')
   for (const end of ['SIGINT', 'SIGKILL', 'down']) {
-    const command = startTroupe(up(join(root, 'detached'), '-d', '--store', 'etcd=http://127.0.0.1:2379'), env)
+    const command = startTroupe(up(join(root, 'detached'), '-d', '--store', `etcd=${endpoints}`), env)
     await once(silent, 'connection')
     if (end === 'down') t.match(await troupe(['status'], env), { code: 3, stderr: /not running yet. Process \d+ is starting it/ })
     if (end === 'down') t.match(await troupe(['down'], env), { code: 0, stderr: /is down/ })
@@ -118,6 +119,22 @@ await t.test('a detached start ends with its command, or on troupe down', async 
     else t.match([stderr, clusterProcesses().length], [/aborted/, 0], end)
     t.notMatch(readFileSync(join(root, 'detached.log', 'up.log'), 'utf8'), /etcd/, 'it did not run into its timeout')
   }
+})
+
+await t.test('an aborted start tries no further etcd endpoint', async (t) => {
+  const aborted = new AbortController()
+  const reached = new Set()
+  const endpoints = [2479, 2480].map((port) => {
+    const silent = createServer((socket) => {
+      socket.on('error', () => {}).unref()
+      reached.add(port)
+      aborted.abort()
+    })
+    silent.listen(port, '127.0.0.1').unref()
+    return `http://127.0.0.1:${port}`
+  })
+  await t.rejects(createCluster({ ...small, store: { etcd: { endpoints } }, signal: aborted.signal }), { code: 'Aborted' })
+  t.same([...reached], [2479])
 })
 
 await t.test('a restore that fails, is interrupted, or is followed by a failed start can be repeated', async (t) => {

@@ -11,14 +11,18 @@ const everything = { key: Uint8Array.of(0), range_end: Uint8Array.of(0), count_o
 type EtcdTarget = NonNullable<Surroundings['externalEtcd']>
 
 /** Undefined unless it was asked for. Throws 'FileUnusable', 'DataDirUnusable', and 'StoreUnreachable' when etcd does not answer or refuses. */
-export async function openExternalEtcd(dataDir: DataDir, { externalEtcd }: ClusterSettings): Promise<EtcdTarget | undefined> {
+export async function openExternalEtcd(
+  dataDir: DataDir,
+  { externalEtcd }: ClusterSettings,
+  signal: AbortSignal,
+): Promise<EtcdTarget | undefined> {
   if (!externalEtcd) return undefined
   const { endpoints, prefix = '' } = externalEtcd
   if (await dataDir.hasStore())
     throw new CodedError('DataDirUnusable', `Cannot use the etcd at ${endpoints.join(', ')}: "${dataDir.path}" holds a store of its own`)
   const [ca, certificate, key] = await Promise.all([externalEtcd.ca, externalEtcd.certificate, externalEtcd.key].map(readPem))
   const target = { endpoints, prefix, ...(ca ? { ca } : {}), ...(certificate && key ? { certificate, key } : {}) }
-  await probe(target)
+  await probe(target, signal)
   return target
 }
 
@@ -32,17 +36,22 @@ async function readPem(path: string | undefined): Promise<string | undefined> {
 }
 
 /** A linearizable read: it takes a way there, a certificate that is taken, a leader, and the permission to read. */
-async function probe(target: EtcdTarget): Promise<void> {
+async function probe(target: EtcdTarget, signal: AbortSignal): Promise<void> {
   const fail = (error: unknown): never => {
     throw new CodedError('StoreUnreachable', `Cannot use the etcd at ${target.endpoints.join(', ')}: ${messageOf(error)}`, { cause: error })
   }
   const { openLink } = await import('../../etcd/drivers/client.js')
   const link = await Promise.resolve(target).then(openLink).catch(fail)
+  // Otherwise an aborted start would wait for each remaining endpoint to time out.
+  signal.addEventListener('abort', link.close)
   try {
+    signal.throwIfAborted()
     await link.call('etcdserverpb.KV/Range', everything)
   } catch (error) {
+    signal.throwIfAborted()
     fail(error)
   } finally {
+    signal.removeEventListener('abort', link.close)
     link.close()
   }
 }

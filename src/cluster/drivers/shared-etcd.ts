@@ -34,7 +34,7 @@ export interface Applicant {
 /** Returns the settings with which this host runs. Throws 'ClusterMismatch', and as openExternalEtcd() does. */
 export async function admitHost(applicant: Applicant): Promise<ClusterSettings> {
   const { dataDir, options } = applicant
-  const target = await openExternalEtcd(dataDir, applicant.settings)
+  const target = await openExternalEtcd(dataDir, applicant.settings, applicant.signal)
   if (!target) return applicant.settings
   const self = await describeHost(applicant)
   const store = new ClusterRecordStore(target)

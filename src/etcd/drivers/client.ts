@@ -25,11 +25,14 @@ interface Endpoint {
 export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
   const all = endpoints.map((url) => endpointOf(url, tls))
   let preferred = 0
+  let isClosed = false
 
   /** The first endpoint that a connection to is up, from the preferred one on. */
   async function connected(): Promise<Endpoint> {
     const reasons: string[] = []
     for (let i = 0; i < all.length; i++) {
+      // A closed gRPC client still accepts calls and connects for them.
+      if (isClosed) throw failure(status.unavailable, 'the link is closed', false)
       const at = (preferred + i) % all.length
       const endpoint = all[at] as Endpoint
       try {
@@ -83,6 +86,7 @@ export function openLink({ endpoints, ...tls }: LinkTarget): EtcdLink {
       }
     },
     close() {
+      isClosed = true
       for (const { client } of all) client.close()
     },
   }
