@@ -95,7 +95,7 @@ t.test('logs are tailed, rotated, followed and removed', async (t) => {
 })
 
 t.test('exec and attach', async (t) => {
-  const id = await start('while read line && [ $line = ping ]; do echo pong; done; echo got $line', { stdin: true })
+  const id = await start('while read line && [ $line = ping ]; do echo pong; done; echo got $line; read line', { stdin: true })
   const { code, stdout, stderr } = await runtime.execSync(id, ['sh', '-c', 'echo o; exit 2'], 0)
   t.same([code, ...[stdout, stderr].map((bytes) => new TextDecoder().decode(bytes))], [2, 'o\n', ''])
   t.has(await runtime.execSync(id, ['sleep', '999'], 100), { timedOut: true })
@@ -109,12 +109,15 @@ t.test('exec and attach', async (t) => {
   await terminal.write(Buffer.from('hi\r'))
   t.match(await drain(terminal), { code: 5, stdout: /sized hi\r\n$/ })
   const attached = await openSession('attach', id)
+  const received = { stdout: '', stderr: '' }
+  const ended = drain(attached, received)
   // The input can be connected before the output, and what the container prints until then is not sent.
-  let hasOutput = false
-  void attached.output.next().then(() => (hasOutput = true))
-  await until('the output is attached', async () => hasOutput || void (await attached.write(Buffer.from('ping\n'))))
+  await until('the output is attached', async () => received.stdout !== '' || void (await attached.write(Buffer.from('ping\n'))))
   await attached.write(Buffer.from('this\n'))
-  const { code: exitCode, stdout: printed } = await drain(attached)
+  // containerd detaches stdout as soon as stderr closes, so it can lose what a container prints just before it exits.
+  await until('the reply arrives', () => received.stdout.endsWith('got this\n'))
+  await attached.write(Buffer.from('exit\n'))
+  const { code: exitCode, stdout: printed } = await ended
   t.same([exitCode, printed.replaceAll('pong\n', '')], [0, 'got this\n'])
 })
 

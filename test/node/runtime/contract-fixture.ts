@@ -108,8 +108,8 @@ export async function openSession(type, id, { command = [], tty = false } = {}) 
   }
 }
 
-export async function drain(session) {
-  const result = { stdout: '', stderr: '' }
+/** Collects the session's output in `result` as it arrives. */
+export async function drain(session, result = { stdout: '', stderr: '' }) {
   for await (const item of session.output)
     if (item.type === 'exit') Object.assign(result, item)
     else result[item.type] += Buffer.from(item.bytes)
