@@ -9,7 +9,7 @@ import { sendCommand, streamCommand } from '../../src/cli/command-socket.js'
 import { sendControl } from '../../src/cli/control-socket.js'
 import { type Api, apiOf, until } from '../support/cluster.js'
 import { backend, ingress, object } from '../support/ingress.js'
-import { familyOf, type Running, startTroupe } from '../support/troupe.js'
+import { programsOf, type Running, startTroupe } from '../support/troupe.js'
 import type { Address } from './clients.js'
 import { podManifest } from './pod.js'
 
@@ -157,7 +157,7 @@ export class System {
 
   /** The cluster's process, then the runtime server and a joined node. */
   processes(): number[] {
-    const family = [this.process.pid, this.#node?.pid].flatMap((pid) => (pid ? familyOf(pid) : []))
+    const family = [this.process.pid, this.#node?.pid].flatMap((pid) => (pid ? programsOf(pid) : []))
     return family.filter(({ command }) => /^\S*node (--\S+ )*\S*\/dist\/\S*\/(main|server)\.js/.test(command)).map(({ pid }) => pid)
   }
 

@@ -89,6 +89,13 @@ export function familyOf(pid: number): Process[] {
   return family
 }
 
+/** The family without forks. Between fork and exec, every child has its parent's command line. */
+export function programsOf(pid: number): Process[] {
+  const family = familyOf(pid)
+  const commands = new Map(family.map((one) => [one.pid, one.command]))
+  return family.filter(({ parent, command }) => commands.get(parent) !== command)
+}
+
 /** Those of them that still live. */
 export function survivors(of: readonly Process[]): Process[] {
   const now = new Map(processes().map((one) => [one.pid, one]))

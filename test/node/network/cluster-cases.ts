@@ -4,7 +4,7 @@ import t from 'tap'
 import { createCluster, openImageStore } from '../../../src/index.js'
 import { startCluster } from '../../support/cluster.js'
 import { denyIngress, eventually, fromHost, nodePortService, pod, readinessProbe, userOf } from '../../support/network-cluster.js'
-import { familyOf } from '../../support/troupe.js'
+import { programsOf } from '../../support/troupe.js'
 
 await (await openImageStore()).import(process.env.ARCHIVE)
 const options = { runtime: 'oci', nodes: 2, replicas: 1, dataDir: `${tmpdir()}/cluster` }
@@ -117,7 +117,7 @@ test('rules survive the actors, and return after the runtime server', async (t) 
   t.same([await fromHost(30_080), await fromHost(8080)], ['web', 'client'], 'without a gap')
   await allPathsWork(t)
 
-  process.kill(familyOf(process.pid).findLast(({ command }) => command.includes('oci/server.')).pid, 'SIGKILL')
+  process.kill(programsOf(process.pid).findLast(({ command }) => command.includes('oci/server.')).pid, 'SIGKILL')
   await eventually(t, () => kubectl('get pod client'), /1\/1 +Running +1/, 'pods restart')
   await allPathsWork(t)
   t.match(await denied(), /^failed/)
