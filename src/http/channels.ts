@@ -4,6 +4,7 @@
  * half-close: channel 255 names a channel that gets no more bytes.
  */
 import { ApiError, badRequest } from '../api/meta/status.js'
+import { bytesOfBase64, latin1 } from '../base/bytes.js'
 import type { Incoming, MessageSocket, Reply } from './listener.js'
 import { offeredProtocols } from './negotiate.js'
 
@@ -68,18 +69,13 @@ function withChannel(channel: number, bytes: Uint8Array): Uint8Array {
   return message
 }
 
-/** Bytes per call of String.fromCharCode, well below the engines' limit of arguments. */
-const sliceBytes = 8192
-
 export function toBase64(bytes: Uint8Array): string {
-  let binary = ''
-  for (let i = 0; i < bytes.length; i += sliceBytes) binary += String.fromCharCode(...bytes.subarray(i, i + sliceBytes))
-  return btoa(binary)
+  return btoa(latin1(bytes))
 }
 
 function fromBase64(text: Uint8Array): Uint8Array {
   try {
-    return Uint8Array.from(atob(new TextDecoder().decode(text)), (char) => char.charCodeAt(0))
+    return bytesOfBase64(new TextDecoder().decode(text))
   } catch {
     throw badRequest('illegal base64 data')
   }

@@ -2,6 +2,7 @@
  * A client of HTTP/1.1 over a byte stream (RFC 9112): one request, one answer, then the stream is done with. For proxies,
  * whose connections are streams to a kubelet and not sockets.
  */
+import { latin1 } from '../../base/bytes.js'
 import { CodedError } from '../../base/errors.js'
 
 export interface Http1Request {
@@ -89,14 +90,13 @@ class Reader {
   /** Text up to the mark, which is taken too. */
   async until(mark: string, bytesMax: number): Promise<string> {
     for (;;) {
-      // One byte is one character, so that positions in the text are positions in the bytes.
-      const text = latin1(this.#held)
-      const at = text.indexOf(mark)
+      const held = this.#held
+      const at = indexOfMark(held, mark)
       if (at >= 0) {
-        this.#held = this.#held.subarray(at + mark.length)
-        return text.slice(0, at)
+        this.#held = held.subarray(at + mark.length)
+        return latin1(held.subarray(0, at))
       }
-      if (text.length > bytesMax) throw badAnswer('its head is too long')
+      if (held.length > bytesMax) throw badAnswer('its head is too long')
       if (!(await this.#more())) throw badAnswer('it ended in its head')
     }
   }
@@ -148,10 +148,12 @@ class Reader {
   }
 }
 
-function latin1(bytes: Uint8Array): string {
-  let text = ''
-  for (let i = 0; i < bytes.length; i += 8192) text += String.fromCharCode(...bytes.subarray(i, i + 8192))
-  return text
+/** Looks no further than the mark, because one read can hold thousands of chunks. */
+function indexOfMark(bytes: Uint8Array, mark: string): number {
+  const first = mark.charCodeAt(0)
+  let at = bytes.indexOf(first)
+  while (at >= 0 && latin1(bytes.subarray(at, at + mark.length)) !== mark) at = bytes.indexOf(first, at + 1)
+  return at
 }
 
 function badAnswer(why: string): CodedError {
