@@ -174,6 +174,7 @@ async function leftovers(system: System, before: Holdings, types: readonly (keyo
   let left = []
   let attempts = 0
   const check = async () => {
+    await sleep(Math.min(20 * attempts, 500))
     // A tunnel that its client has half-closed rightly waits for the pod, and may only just have reached it.
     if (attempts++ % 5 === 0) await system.control('end-tunnels')
     const now = await system.holdings()
@@ -220,6 +221,8 @@ export async function testStreams(t, options: SystemOptions, exception: Exceptio
       t.same(await leftovers(system, before, ['sockets', 'logs', 'watches', 'threads']), [], 'no socket, log file, watch or thread is left')
       await system.control('end')
       t.same(await leftovers(system, before, ['pipes']), [], 'no pipe is left once the commands have exited')
+      // The socket helper of a pod exits after ten idle seconds, so only one round waits for that.
+      if (ending === 'client resets') t.same(await leftovers(system, before, ['helpers']), [], 'no socket helper is left')
       await system.control('arm')
       t.same(await system.crashes(), [], 'no actor crashed')
       t.same(system.processes(), processes, 'no process ended')

@@ -68,7 +68,7 @@ function serve(require) {
   server.listen(8080, () => console.log('ready'))
 }
 
-const paced = 'while head -c 20000 /dev/zero | tr "\\0" x; do echo; sleep 0.1; done'
+const paced = 'while printf "%20000s\\n" x; do sleep 0.1; done'
 
 /** The shell script of an exec session, by what it does with its streams. */
 export const scripts = {

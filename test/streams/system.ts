@@ -1,6 +1,7 @@
 /** A cluster in a process of its own, with everything that serves streams, and what that process holds. */
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { globalAgent } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -95,7 +96,12 @@ export class System {
   tick = (value: number) => this.#rest.request('PATCH', `${paths.configMaps}/ticker`, { data: { value: String(value) } }, mergePatch)
   deletePod = () => this.#rest.request('DELETE', `${paths.pods}/${this.pod}`)
   stopDashboard = () => sendControl(this.#socket, 'dashboard-stop', {}, 60_000)
-  stop = () => sendCommand(this.#socket, 'POST', '/down')
+
+  /** Resolves when the command socket has closed. Until then it serves its streams, and a backup could finish. */
+  async stop() {
+    await sendCommand(this.#socket, 'POST', '/down')
+    await until('the command socket is closed', () => !existsSync(this.#socket))
+  }
 
   async replacePod() {
     if (this.pod) await this.deletePod()
@@ -151,8 +157,9 @@ export class System {
 
   async killRuntime() {
     if (this.#node) return this.#node.restartRuntime()
-    process.kill(this.processes()[1], 'SIGKILL')
-    await until('the runtime server restarted', async () => (await this.crashes()) && this.processes().length > 1)
+    const [, killed] = this.processes()
+    process.kill(killed, 'SIGKILL')
+    await until('the runtime server restarted', () => (this.processes()[1] ?? killed) !== killed)
   }
 
   /** The cluster's process, then the runtime server and a joined node. */
@@ -197,11 +204,14 @@ export class System {
     const pids = this.processes()
     const files = pids.flatMap((pid) => readdirSync(`/proc/${pid}/fd`).map((fd) => describe(pid, fd)))
     const threads = pids.flatMap(threadNames)
+    const helpers = programsOf(this.process.pid).filter(({ command }) => command.endsWith('/socket-helper.js'))
+    const channels = helpers.map(({ pid }) => channelTo(pid))
     if (actors !== (await this.#activeActors())) return this.holdings()
     // A cluster keeps one spare thread, and starts it a second after the last actor. A second spare would be a leak.
     const expectedThreads = actors + Number(threads.some((name) => name.startsWith('spare ')))
     return {
-      sockets: withoutPools(pids, files),
+      sockets: withoutPools(pids, files).filter((file) => !channels.includes(file.split(' ')[0])),
+      helpers: helpers.length,
       logs: files.filter((file) => /\.log\b/.test(file)),
       watches: watches.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0),
       threads: threads.length - expectedThreads,
@@ -220,6 +230,13 @@ function withoutPools(pids: readonly number[], files: readonly string[]): string
     .map((file) => ({ file, ends: addresses.get(file.split(' ')[0]) ?? [] }))
   const own = new Set(sockets.map(({ ends }) => ends.join()))
   return sockets.filter(({ ends }) => ends.length === 0 || !own.has(ends.toReversed().join())).map(({ file, ends }) => `${file} ${ends}`)
+}
+
+/** The parent's end of a child's IPC channel. */
+function channelTo(pid: number): string {
+  const [, inode] = /\[(\d+)/.exec(describe(pid, '3')) ?? []
+  const [, peer] = new RegExp(` ${inode} +\\* +(\\d+)`).exec(execFileSync('ss', ['-Hxn'], { encoding: 'utf8' })) ?? []
+  return `socket:[${peer}]`
 }
 
 function threadNames(pid: number): string[] {
