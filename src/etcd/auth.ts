@@ -17,10 +17,17 @@ export function createAuth(server: EtcdServer): ServiceApi<'etcdserverpb.Auth'> 
   return { ...authentication(server), ...users(server), ...roles(server) }
 }
 
+/** Checks against the latest users and roles, which this replica may not have applied yet. */
+async function requireAdmin({ store, access }: EtcdServer, call: EtcdCall): Promise<void> {
+  await store.readBarrier()
+  access.checkAdmin(call)
+}
+
 /** What an administrator may change. */
-function changing({ store, access, header }: EtcdServer) {
+function changing(server: EtcdServer) {
+  const { store, header } = server
   return async (call: EtcdCall, change: AuthChange) => {
-    access.checkAdmin(call)
+    await requireAdmin(server, call)
     await store.changeAuth(change)
     return { header: header() }
   }
@@ -71,11 +78,11 @@ function users(server: EtcdServer): Methods<`User${string}`> {
     options?.no_password ? '' : secrets.hash(password)
   return {
     async 'etcdserverpb.Auth/UserAdd'({ name, password, options }, call) {
-      access.checkAdmin(call)
+      await requireAdmin(server, call)
       return change(call, { op: 'userAdd', name, passwordHash: await hashOf({ password, options }) })
     },
     async 'etcdserverpb.Auth/UserChangePassword'({ name, password }, call) {
-      access.checkAdmin(call)
+      await requireAdmin(server, call)
       return change(call, { op: 'userChangePassword', name, passwordHash: await secrets.hash(password) })
     },
     'etcdserverpb.Auth/UserDelete': ({ name }, call) => change(call, { op: 'userDelete', name }),
@@ -88,8 +95,7 @@ function users(server: EtcdServer): Methods<`User${string}`> {
       return { header: header(), roles: store.auth.user(name).roles }
     },
     async 'etcdserverpb.Auth/UserList'(_request, call) {
-      await store.readBarrier()
-      access.checkAdmin(call)
+      await requireAdmin(server, call)
       return { header: header(), users: store.auth.userNames() }
     },
   }
@@ -102,7 +108,7 @@ function roles(server: EtcdServer): Methods<`Role${string}`> {
     'etcdserverpb.Auth/RoleAdd': ({ name }, call) => change(call, { op: 'roleAdd', role: name }),
     'etcdserverpb.Auth/RoleDelete': ({ role }, call) => change(call, { op: 'roleDelete', role }),
     async 'etcdserverpb.Auth/RoleGrantPermission'({ name, perm }, call) {
-      access.checkAdmin(call)
+      await requireAdmin(server, call)
       const type = permissionTypes[perm?.permType ?? 0]
       if (!perm || !type) throw new EtcdError(status.invalidArgument, 'etcdserver: permission not given')
       return change(call, { op: 'roleGrant', role: name, permission: { type, ...rangeOf(perm) } })
@@ -124,8 +130,7 @@ function roles(server: EtcdServer): Methods<`Role${string}`> {
       }
     },
     async 'etcdserverpb.Auth/RoleList'(_request, call) {
-      await store.readBarrier()
-      access.checkAdmin(call)
+      await requireAdmin(server, call)
       return { header: header(), roles: store.auth.roleNames() }
     },
   }

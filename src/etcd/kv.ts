@@ -11,6 +11,7 @@ import type {
   RangeParams,
   RangeResult,
 } from '../store/protocol.js'
+import type { Guard } from '../store/service.js'
 import type { EtcdCall, ServiceApi } from './call.js'
 import type { Sent } from './codec.js'
 import { EtcdError, etcdError, status, storeCode } from './errors.js'
@@ -95,17 +96,31 @@ async function settle<T>(call: EtcdCall, run: () => Promise<T>): Promise<T> {
   }
 }
 
+/** Submits a write if `check` permits it. This replica may lag: the guard corrects a stale permission, and a barrier a stale refusal. */
+export function submitChecked<T>(server: EtcdServer, call: EtcdCall, check: () => Guard, submit: (guard: Guard) => Promise<T>): Promise<T> {
+  return settle(call, () => {
+    let guard: Guard
+    try {
+      guard = check()
+    } catch {
+      return server.store.readBarrier().then(check).then(submit)
+    }
+    return submit(guard)
+  })
+}
+
 /** A transaction through the log, by a caller who may. */
 export function write(server: EtcdServer, call: EtcdCall, txn: NestedTxn): Promise<NestedTxnResult> {
   if (call.requireLeader && server.store.leader === 0) throw new EtcdError(status.unavailable, 'etcdserver: no leader')
-  return settle(call, () => {
+  const check = (): Guard => {
     // What it touches is nobody's business where everybody may do everything.
-    if (!server.store.auth.enabled) return server.store.txn(txn)
+    if (!server.store.auth.enabled) return server.access.check(call, [], [])
     const [reads, writes] = touched(txn)
     // Who attaches a key to a lease must be able to lose the others that it has.
     const attached = leasesOf(txn).flatMap((lease) => server.store.leaseKeys(lease).map((key) => ({ key })))
-    return server.store.txn(txn, server.access.check(call, reads, [...writes, ...attached]))
-  })
+    return server.access.check(call, reads, [...writes, ...attached])
+  }
+  return submitChecked(server, call, check, (guard) => server.store.txn(txn, guard))
 }
 
 /** Ranges that a transaction reads and writes, whatever its compares say. */

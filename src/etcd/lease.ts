@@ -2,9 +2,12 @@
 import { bytesOfKey } from '../store/mvcc/key-order.js'
 import type { ServiceApi } from './call.js'
 import { EtcdError, etcdError, status, storeCode } from './errors.js'
+import { submitChecked } from './kv.js'
 import type { EtcdServer } from './server-context.js'
 
-export function createLease({ store, access, header }: EtcdServer): ServiceApi<'etcdserverpb.Lease'> {
+export function createLease(server: EtcdServer): ServiceApi<'etcdserverpb.Lease'> {
+  const { store, access, header } = server
+  const keysOf = (lease: number) => (store.auth.enabled ? store.leaseKeys(lease).map((key) => ({ key })) : [])
   return {
     async 'etcdserverpb.Lease/LeaseGrant'({ ID, TTL }) {
       if (ID < 0 || ID >= Number.MAX_SAFE_INTEGER)
@@ -14,8 +17,8 @@ export function createLease({ store, access, header }: EtcdServer): ServiceApi<'
     },
     async 'etcdserverpb.Lease/LeaseRevoke'({ ID }, call) {
       if (ID <= 0) throw new EtcdError(status.notFound, 'etcdserver: requested lease not found')
-      const keys = store.auth.enabled ? store.leaseKeys(ID).map((key) => ({ key })) : []
-      return { header: header(await store.leaseRevoke(ID, access.check(call, [], keys))) }
+      const check = () => access.check(call, [], keysOf(ID))
+      return { header: header(await submitChecked(server, call, check, (guard) => store.leaseRevoke(ID, guard))) }
     },
     async 'etcdserverpb.Lease/LeaseKeepAlive'(requests, responses) {
       for await (const { ID } of requests) {
@@ -28,12 +31,10 @@ export function createLease({ store, access, header }: EtcdServer): ServiceApi<'
       }
     },
     async 'etcdserverpb.Lease/LeaseTimeToLive'({ ID, keys }, call) {
-      if (keys && store.auth.enabled)
-        access.check(
-          call,
-          store.leaseKeys(ID).map((key) => ({ key })),
-          [],
-        )
+      if (keys) {
+        await store.readBarrier()
+        access.check(call, keysOf(ID), [])
+      }
       const { ttl, grantedTtl, keys: attached } = await store.leaseTimeToLive({ id: ID, keys })
       return { header: header(), ID, TTL: ttl, grantedTTL: grantedTtl, keys: attached.map(bytesOfKey) }
     },

@@ -55,7 +55,8 @@ export function createAccess(store: StoreService): Access {
     user,
     check(call, reads, writes) {
       const { auth } = store
-      if (!auth.enabled) return {}
+      // Revisions start at 1, so the write is refused if authentication is on by the time it is applied.
+      if (!auth.enabled) return { authRevision: 0 }
       const { name, authRevision } = user(call)
       if (!reads.every((range) => auth.permits(name, 'read', range)) || !writes.every((range) => auth.permits(name, 'write', range)))
         throw etcdError('etcdserver: permission denied')
