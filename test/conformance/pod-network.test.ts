@@ -210,20 +210,21 @@ const tests: Readonly<Record<string, (t: Test, pods: RealPods) => Promise<void>>
     const [{ metadata, status }] = (await pods.must(200, 'GET', '/api/v1/nodes')).items
     const nodeSelector = { 'kubernetes.io/hostname': metadata.labels['kubernetes.io/hostname'] }
     const nodeIp = status.addresses.find(({ type }: Loose) => type === 'InternalIP').address
-    const hostPort = 54_323
+    // Both ports are below the ephemeral range, in which any socket on this machine may take them.
+    const hostPort = 14_323
     const at = (hostIP: string, protocol = 'TCP') => [{ containerPort: protocol === 'UDP' ? 8081 : 8080, hostPort, hostIP, protocol }]
     for (const [i, ports] of [at('127.0.0.1'), at(nodeIp), at(nodeIp, 'UDP')].entries()) {
       const name = `host-port-${i + 1}`
       await pods.create(name, { nodeSelector, containers: [{ ...webServer, ports }] })
       await pods.settled(name, 'ready', isReady)
     }
-    const args = ['netexec', '--http-port=54324', '--udp-port=-1']
+    const args = ['netexec', '--http-port=14324', '--udp-port=-1']
     await pods.create('on-node', { hostNetwork: true, containers: [{ name: 'c', image: 'agnhost', args }] })
     const onNode = await pods.settled('on-node', 'ready', isReady)
     for (const [i, [ip, protocol]] of [['127.0.0.1'], [nodeIp], [nodeIp, 'udp']].entries()) {
       const query = new URLSearchParams({ host: ip, port: String(hostPort), protocol: protocol ?? 'http', request: 'hostname', tries: '1' })
       const wanted = `host-port-${i + 1}`
-      const dial = async () => (await pods.api.request('GET', `${podsPath}/${onNode.metadata.name}:54324/proxy/dial?${query}`)).body
+      const dial = async () => (await pods.api.request('GET', `${podsPath}/${onNode.metadata.name}:14324/proxy/dial?${query}`)).body
       t.ok(await until(`${wanted} answers`, async () => (await dial())?.responses?.includes(wanted)))
     }
     await pods.create('host-port-4', { nodeSelector, containers: [{ ...shell('true'), ports: at(nodeIp) }] })

@@ -1,5 +1,8 @@
 /** Store replicas on worker threads that serve etcd's API, each on a port of its own. */
 
+import { randomInt } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import type { FaultSpec } from '../../src/kernel/faults.js'
@@ -20,17 +23,26 @@ export interface EtcdThreads {
   close(): Promise<void>
 }
 
-/** Ports that were free a moment ago. */
+/**
+ * Ports that stay free for this process, also while their server restarts. They lie below the NodePort and ephemeral ranges, so the
+ * kernel gives them to nobody. A UDP socket on each, held until exit, keeps other test files from choosing it.
+ */
 export async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer()
-      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-      return server
-    }),
-  )
-  const ports = servers.map((server) => (server.address() as { port: number }).port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
+  const ports: number[] = []
+  while (ports.length < count) {
+    const port = randomInt(21_000, 30_000)
+    const reservation = createSocket('udp4').unref()
+    const probe = createServer()
+    try {
+      await once(reservation.bind(port, '127.0.0.1'), 'listening')
+      await once(probe.listen(port, '127.0.0.1'), 'listening')
+      await once(probe.close(), 'close')
+      ports.push(port)
+    } catch (error) {
+      reservation.close()
+      if (error.code !== 'EADDRINUSE') throw error
+    }
+  }
   return ports
 }
 
