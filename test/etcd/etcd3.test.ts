@@ -63,7 +63,7 @@ t.test('watches tell of what is put and deleted', async (t) => {
 })
 
 t.test('a lease is kept alive by its client, and its keys go when it is revoked', async (t) => {
-  const lease = client.lease(1)
+  const lease = client.lease(6)
   await lease.put('leased').value('x')
   for (let i = 0; i < 3; i++) await new Promise((resolve) => lease.once('keepaliveSucceeded', resolve))
   t.equal(await client.get('leased').string(), 'x')

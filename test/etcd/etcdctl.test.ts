@@ -157,7 +157,7 @@ t.test('what tells of the cluster tells of three replicas', { skip: noTool('etcd
   t.equal(hashes.length, 3)
   const target = (leader % 3) + 1
   t.equal((await ours(`move-leader ${target.toString(16)}`)).code, 0)
-  t.equal(JSON.parse((await one(1)('endpoint status -w json')).out)[0].Status.leader, target)
+  t.equal(JSON.parse((await one(leader)('endpoint status -w json')).out)[0].Status.leader, target)
   t.equal((await ours('defrag')).code, 0)
   const directory = await mkdtemp(join(tmpdir(), 'troupe-etcdctl-'))
   t.equal((await one(2)(`snapshot save ${directory}/copy`)).code, 0)

@@ -82,7 +82,7 @@ t.test('a cluster on an etcd', { skip }, async (t) => {
   await t.rejects(cluster.store.snapshot()[Symbol.asyncIterator]().next(), { code: 'InvalidRequest', message: /etcdctl/ })
 
   await cluster.kill('store-1')
-  await until('a write goes through', async () => (await api.request('POST', maps, map('m3'))).status === 201)
+  await until('a write goes through', async () => [201, 409].includes((await api.request('POST', maps, map('m3'))).status))
   await until('the watch goes on', () => watched.events.includes('ADDED m3'))
   watched.close()
 

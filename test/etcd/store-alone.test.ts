@@ -64,10 +64,11 @@ t.test('createStore()', async (t) => {
   const { ca, certificate, key, endpoints } = store.etcd
   const [caPem = '', certificatePem = '', keyPem = ''] = await Promise.all([ca, certificate, key].map((file) => readFile(file, 'utf8')))
   const client = grpcClient(new URL(endpoints[0] as string).host, { ca: caPem, certificate: certificatePem, key: keyPem })
-  await client.call('etcdserverpb.KV/Put', { key: bytes('a'), value: bytes('1') })
+  // With the fast profile, a pause of 100 ms starts an election, and a request fails after 300 ms without a leader.
+  await until('a write', () => client.call('etcdserverpb.KV/Put', { key: bytes('a'), value: bytes('1') }))
   await store.kill('store-2')
   await until('a majority goes on', () => client.call('etcdserverpb.KV/Put', { key: bytes('b'), value: bytes('1') }).then(() => true))
-  t.match(await client.call('etcdserverpb.KV/Range', { key: bytes('a'), range_end: bytes('z') }), { count: 2 })
+  t.match(await until('a read', () => client.call('etcdserverpb.KV/Range', { key: bytes('a'), range_end: bytes('z') })), { count: 2 })
   await t.rejects(store.kill('nobody'), { code: 'NoSuchActor' })
   client.close()
   await store.stop()

@@ -16,6 +16,7 @@ import { mostUpToDate, readReplica, replay, snapshotBytes } from '../../src/stor
 import { stateAt } from '../../src/store/backup/rewind.js'
 import { defragment, writeReplica } from '../../src/store/backup/write-replica.js'
 import { createSnapshotReceiver } from '../../src/store/snapshot-file.js'
+import { until } from '../support/cluster.js'
 import { always, put, type StoreWorld, storeWorld, turnClock } from '../support/store-world.js'
 import { startTroupe } from '../support/troupe.js'
 
@@ -160,9 +161,13 @@ t.test('troupe store, on a cluster and on its files', async (t) => {
   t.equal((await troupe('store', 'snapshot', 'save', join(home, 'live'), '--name', 'keep')).code, 0)
   const live = JSON.parse((await troupe('store', 'snapshot', 'status', join(home, 'live'), '--json')).stdout)
   t.match(await troupe('store', 'verify', join(home, 'data')), { code: 5, stderr: /is using it/ })
-  t.equal(readdirSync(join(home, 'backups')).filter((name) => name.endsWith('.snapshot')).length, 2, 'so many are kept')
+  const backups = () => readdirSync(join(home, 'backups')).filter((name) => name.endsWith('.snapshot'))
+  const oldest = await until('a backup', () => backups().sort()[0])
+  await until('the oldest backup is removed', () => !backups().includes(oldest))
   await troupe('down', '--name', 'keep')
   await first.exited
+  // A running cluster has one more between writing a backup and removing the oldest.
+  t.equal(backups().length, 2, 'so many are kept')
 
   const verified = await troupe('store', 'verify', join(home, 'data'), '--json')
   t.equal(verified.code, 0, verified.stderr)

@@ -70,7 +70,7 @@ t.test('when the thread that leads is killed writes go on, and it comes back', {
     success: [{ type: 'put', key: 'w/100', value: bytes('x') }],
     failure: [],
   })
-  while ((await status(leading)).revision < revision) await new Promise((resolve) => setImmediate(resolve))
+  for (const name of store.names) while ((await status(name)).revision < revision) await new Promise((resolve) => setImmediate(resolve))
   const hashes = new Set((await Promise.all(store.names.map(status))).map((one) => `${one.revision} ${one.hash}`))
   t.equal(hashes.size, 1, 'all replicas have the same')
   while (seen.length < 101) await new Promise((resolve) => setImmediate(resolve))

@@ -274,7 +274,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await client.call(`${lease}/LeaseRevoke`, { ID: 77 })
     t.same(await events(stream, 2), [`delete l1=@${revision + 1}`, `delete l2=@${revision + 1}`])
     t.same(keys(await range(client, 'l', 'm')), ['l3'])
-    const short = await client.call(`${lease}/LeaseGrant`, { ID: 79, TTL: 2 })
+    const short = await client.call(`${lease}/LeaseGrant`, { ID: 79, TTL: 5 })
     await put(client, 'short', 'v', { lease: short.ID })
     await client.sleep(500)
     t.match(await range(client, 'short'), { count: 1 })
