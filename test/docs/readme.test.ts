@@ -9,7 +9,12 @@ for (const runtime of ['oci,process', 'process'])
     const { block, sh, up } = docExamples(t, 'README.md')
     await sh(`troupe image import '${await imageArchive('busybox')}'`)
     await up(`TROUPE_REGISTRY_MIRRORS='*=off' troupe up --runtime ${runtime}`)
-    t.match((await sh(block('First steps', 'sh'))).stdout, /successfully rolled out\nhello\n[\s\S]*store-1 .*killed/)
+    // A ready container may not have printed yet. A person is slower to type the next command than a script is.
+    const printed = 'until [ $(kubectl logs -l app=web --tail=1 | wc -l) = 3 ]; do sleep 0.1; done'
+    t.match(
+      (await sh(block('First steps', 'sh').replace('kubectl logs', `${printed}\n$&`))).stdout,
+      /successfully rolled out\nhello\n[\s\S]*store-1 .*killed/,
+    )
   })
 
 t.test('one example for each use', async (t) => {

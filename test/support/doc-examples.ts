@@ -32,6 +32,14 @@ function createProject() {
   return { dir, env }
 }
 
+function endGroup(pid: number) {
+  try {
+    process.kill(-pid, 'SIGTERM')
+  } catch (error) {
+    if (error.code !== 'ESRCH') throw error
+  }
+}
+
 /** A project that contains the page's named files. The test's teardown stops its processes and removes it. */
 export function docExamples(t, page: string) {
   const { dir, env } = createProject()
@@ -46,6 +54,8 @@ export function docExamples(t, page: string) {
 
   function start(script: string) {
     const child = spawn('bash', ['-eo', 'pipefail', '-c', script], { cwd: dir, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
+    // A background job of a failed script would hold the pipes open, and the failure would never be reported.
+    child.once('exit', (code) => code && endGroup(child.pid))
     const output = { stdout: '', stderr: '' }
     for (const name of ['stdout', 'stderr']) child[name].setEncoding('utf8').on('data', (text) => (output[name] += text))
     const started = { child, output, exited: once(child, 'close').then(([code]) => ({ code, ...output })) }
