@@ -119,8 +119,11 @@ t.test('Admission webhook', async (t) => {
   })
 
   await t.test('Admission webhook, deny create', async (t) => {
+    const rules = [{ ...anything, operations: ['CREATE'], resources: ['pods'] }]
+    const wishToWait = (operator: string) => ({ matchExpressions: [{ key: 'wish', operator, values: ['wait'] }] })
     await register(t, stage, 'Validating', [
-      hook(server, '/pods', { rules: [{ ...anything, operations: ['CREATE'], resources: ['pods'] }], timeoutSeconds: 1 }),
+      hook(server, '/pods', { rules, objectSelector: wishToWait('NotIn') }),
+      hook(server, '/pods', { name: 'hangs.example.com', rules, objectSelector: wishToWait('In'), timeoutSeconds: 1 }),
       hook(server, '/judge', { rules: [{ ...anything, operations: ['CREATE', 'UPDATE', 'DELETE'] }] }),
     ])
     const pod = (wish: string) => ({

@@ -23,9 +23,13 @@ const strategicPatch = 'application/strategic-merge-patch+json'
 const statusOf = (pod: Loose, i = 0): Loose => pod.status.containerStatuses?.[i] ?? {}
 const runs = (pod: Loose): boolean => pod.status.phase === 'Running' && statusOf(pod).started === true
 const restarted = (pod: Loose): boolean => statusOf(pod).restartCount > 0
-const saying = ({ logs }: RealPods, name: string, text: string, container?: string) =>
-  until(`${name} says ${text}`, async () => (await logs(name, container)).includes(text))
-const waits = 'trap "exit 0" TERM; while :; do sleep 0.1; done'
+const saying = ({ api }: RealPods, name: string, text: string, container = '') =>
+  until(`${name} says ${text}`, async () => {
+    const log = await api.request('GET', `${podsPath}/${name}/log?container=${container}`)
+    // An error message may contain the text too.
+    return log.status === 200 && log.text.includes(text)
+  })
+const waits = 'trap "exit 0" TERM; sleep 3600 & wait'
 let count = 0
 const fresh = (what: string): string => `${what}-${++count}`
 
@@ -388,6 +392,15 @@ const tests: Readonly<Record<string, (t: Test, pods: RealPods) => Promise<void>>
   'Projected Volume, DownwardAPI, update annotation': (t, pods) => followsPod(t, pods, 'annotations', true),
 }
 
+/** Deletes a test's pods after it, so that their probes and loops do not run on while the slowest test waits. */
+function removingAfter(t: Test, pods: RealPods): RealPods {
+  const create: RealPods['create'] = (name, ...rest) => {
+    t.teardown(() => pods.api.request('DELETE', `${podsPath}/${name}`))
+    return pods.create(name, ...rest)
+  }
+  return { ...pods, create }
+}
+
 t.test('containers', async (t) => {
   const pods = await startRealPods(t)
   if (!pods.hasNamespaces) {
@@ -396,5 +409,5 @@ t.test('containers', async (t) => {
   }
   // What takes long is to wait: as many at once as there are.
   t.jobs = 16
-  await Promise.all(Object.entries(tests).map(([title, run]) => t.test(title, { buffered: true }, (t) => run(t, pods))))
+  await Promise.all(Object.entries(tests).map(([title, run]) => t.test(title, { buffered: true }, (t) => run(t, removingAfter(t, pods)))))
 })

@@ -148,6 +148,7 @@ const tests: Readonly<Record<string, (t: Test, pods: RealPods) => Promise<void>>
     const name = await start(pods, [['20', '']])
     const other = await start(pods, [[String(Math.floor(cpus / 2)), '']])
     await has(t, pods, name, [['20', '']])
+    await pods.settled(other, 'ready', isReady)
     const pending = (reason: string) =>
       pods.settled(name, reason, (pod) => conditionOf(pod, 'PodResizePending')?.reason === reason && statusesOf(pod)[0]?.resources)
     await resize(pods, name, [[String(cpus + 1), '']])
