@@ -81,6 +81,7 @@ const full = [
   'images/store',
   'cluster/chaos',
   'cluster/cli',
+  'cluster/drivers/port',
   'cluster/durability',
   'cluster/early-kinds',
   'cluster/envtest',

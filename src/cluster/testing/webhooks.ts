@@ -64,7 +64,8 @@ export function createWebhooks(
             'the manifests have no webhook configuration, and no CRD with conversion strategy Webhook',
           )
         issued ??= issue()
-        return { ...(await issued), port: port || (await probePort(host, 0)) }
+        // The user's server may not set SO_REUSEADDR.
+        return { ...(await issued), port: port || (await probePort(host, 0, { reserves: false })) }
       })
       await apply(
         objects.map((object) => redirected(object, serving)),
