@@ -48,7 +48,8 @@ t.test('no call stays unsettled, whoever dies whenever', async (t) => {
       else void stage.kill(victim)
       await new Promise((resolve) => setTimeout(resolve, random.between(30, 150)))
     }
-    going = false
+    // On a slow machine, the kills can end before any call has been answered.
+    await stage.until('a call succeeds', () => outcomes.has('ok')).finally(() => (going = false))
     await load
     for (const name of names) await stage.kill(name)
     // Everybody was killed once more: nothing can be waiting now for anybody who lives.
@@ -82,7 +83,7 @@ t.test('a flooded actor keeps its mailbox within its bound and says what it refu
 })
 
 t.test('memory outside the heap has a bound, too', async (t) => {
-  const more = { watchdog: { hangMs: 500, externalMiBMax: 80 } }
+  const more = { watchdog: { hangMs: 0, externalMiBMax: 80 } }
   await onThreads(tree([worker('a')]), { more }, async (stage) => {
     t.equal(await codeOf(stage.echo('a').call('hoard', { MiB: 40 })), 'ok')
     await stage.until('it is seen from outside', () => (stage.supervisor.incarnation('a')?.usage()?.externalBytes ?? 0) > 40 * 2 ** 20)

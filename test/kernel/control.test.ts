@@ -2,9 +2,8 @@
 import t from 'tap'
 import { describeActors } from '../../src/cluster/actor-info.js'
 import { createTracer } from '../../src/kernel/tracer.js'
-import { onBothStages, tree, worker } from './stages.js'
+import { hourMs, onBothStages, tree, worker } from './stages.js'
 
-const hourMs = 3_600_000
 const known = (stage, name, incarnation) =>
   stage.until(`${name} runs`, () => stage.context.running().some((one) => one.name === name && one.incarnation === incarnation))
 

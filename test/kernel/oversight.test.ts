@@ -15,11 +15,18 @@ onBothStages(t, 'dead letters have reasons, and the last ones can be read', tree
   const a = stage.echo('a')
   a.cast('nothing' as 'note', { lost: true })
   t.equal(await codeOf(a.call('nothing' as 'echo', 1)), 'NoSuchMethod')
-  // The answer comes after its question was given up.
-  const late = a.call('relay', { to: 'b', method: 'later', params: { ms: 60 }, timeoutMs: 20 })
-  t.equal((await late).code, 'DeadlineExceeded')
   const letters = () => stage.supervisor.incarnation('a')?.deadLetters()
-  await stage.until('the late answer', async () => ((await letters())?.counts['late'] ?? 0) > 0)
+  // b replies only after the deadline. If it had not begun the call by then, it drops the call, and another one is needed.
+  let held = 0
+  await stage.until('the late answer', async () => {
+    const params = { atLeast: ++held }
+    t.equal((await a.call('relay', { to: 'b', method: 'held', params, timeoutMs: 20 })).code, 'DeadlineExceeded')
+    void codeOf(stage.echo('b').call('never', {}))
+    await stage.echo('b').call('held', params)
+    // Its reply follows the late one on the same link.
+    await a.call('relay', { to: 'b', method: 'echo', params: 1 })
+    return (await letters())?.counts['late']
+  })
   const report = await letters()
   t.same(report?.counts, { 'no-such-method': 2, late: 1 })
   t.match(report?.recent, [

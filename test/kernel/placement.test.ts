@@ -16,10 +16,11 @@ const exits = (stage: Stage, name: string) =>
   stage.events.flatMap((event) => (event.type === 'ended' && event.name === name ? [event.reason?.type] : []))
 
 const placements: readonly Placement[] = [{ type: 'thread' }, { type: 'shared', thread: 'together' }, { type: 'process' }]
-for (const placement of placements)
+for (const placement of placements) {
+  const spec = tree(['a', 'b'].map((name) => worker(name, {}, { placement })))
+
   t.test(`calls, streams, crashes, kills, stops: ${placement.type}`, async (t) => {
-    const spec = tree(['a', 'b'].map((name) => worker(name, {}, { placement })))
-    await onThreads(spec, { hangMs: 300 }, async (stage) => {
+    await onThreads(spec, {}, async (stage) => {
       const [a, b] = [stage.echo('a'), stage.echo('b')]
       t.same(await a.call('echo', { n: 1, bytes: new Uint8Array([7]) }), { n: 1, bytes: new Uint8Array([7]) })
       t.match(await a.call('relay', { to: 'b', method: 'echo', params: 'via' }), { ok: 'via' })
@@ -42,23 +43,30 @@ for (const placement of placements)
       await codeOf(a.call('finish', {}))
       await back(stage, 'a', 3)
       t.same(exits(stage, 'a'), ['crashed', 'shutdown'])
-      // A hang: who shares the thread goes with it, and comes back as well.
-      const innocent = codeOf(b.call('never', {}))
-      t.equal(await codeOf(a.call('spin', { ms: 600_000 })), 'ActorDown')
-      await back(stage, 'a', 4)
-      t.equal(exits(stage, 'a').at(-1), 'hung')
-      if (placement.type === 'shared') {
-        t.equal(await innocent, 'ActorDown')
-        await back(stage, 'b', 3)
-      } else t.equal(incarnationOf(stage, 'b'), 2)
       // A heap that is full.
       await codeOf(stage.echo('a').call('leak', {}))
-      await back(stage, 'a', 5)
+      await back(stage, 'a', 4)
       t.equal(exits(stage, 'a').at(-1), 'out-of-memory')
       await stage.until('b is there', () => incarnationOf(stage, 'b') !== undefined)
       t.equal(await stage.echo('a').call('echo', 'alive'), 'alive')
     })
   })
+
+  // A short hang limit would also end an actor that is collecting a full heap, so it has a test of its own.
+  t.test(`a hang ends the actors of its thread, and no other: ${placement.type}`, async (t) => {
+    await onThreads(spec, { hangMs: 300 }, async (stage) => {
+      const innocent = codeOf(stage.echo('b').call('never', {}))
+      t.equal(await codeOf(stage.echo('a').call('spin', { ms: 600_000 })), 'ActorDown')
+      await back(stage, 'a', 2)
+      t.same(exits(stage, 'a'), ['hung'])
+      if (placement.type === 'shared') {
+        t.equal(await innocent, 'ActorDown')
+        await back(stage, 'b', 2)
+      } else t.equal(incarnationOf(stage, 'b'), 1)
+      t.equal(await stage.echo('a').call('echo', 'alive'), 'alive')
+    })
+  })
+}
 
 t.test('a thread that many share is ended once, whoever must go with it', async (t) => {
   const warnings: string[] = []

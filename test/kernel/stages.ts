@@ -5,6 +5,7 @@ import { createRandom } from '../../src/base/random.js'
 import type { Context } from '../../src/kernel/context.js'
 import type { Host, StartSpec } from '../../src/kernel/host.js'
 import type { HostEvent, HostInsight } from '../../src/kernel/host-insight.js'
+import { OffsetClock } from '../../src/kernel/offset-clock.js'
 import type { OversightOptions } from '../../src/kernel/oversight.js'
 import type { ChildSpec, SupervisorSpec, WorkerSpec } from '../../src/kernel/supervision/child-spec.js'
 import { createSupervisor, type SupervisionEvent, type Supervisor } from '../../src/kernel/supervision/supervisor.js'
@@ -29,6 +30,8 @@ export interface Stage {
   until(what: string, check: () => unknown): Promise<void>
   /** Resolves when it is dead. */
   kill(name: string): Promise<unknown>
+  /** Advances the supervisor's clock and fires its timers. */
+  advanceSupervisor(ms: number): void
 }
 
 const echoOf = (context: Context, name: string) => context.actor<EchoProtocol>(name)
@@ -63,6 +66,11 @@ export const tree = (children: readonly ChildSpec[], more: Partial<SupervisorSpe
   ...more,
 })
 
+/** Longer than any test. */
+export const hourMs = 3_600_000
+/** A degradedRetry that leaves a degraded child down for the rest of the test. */
+export const noRetry = { minMs: hourMs, maxMs: hourMs, jitter: 0, resetAfterMs: hourMs }
+
 type Scenario = (stage: Stage) => Promise<void>
 
 async function play(
@@ -74,7 +82,14 @@ async function play(
   { seed = 1, unstarted = false }: StageOptions,
   scenario: Scenario,
 ): Promise<void> {
-  const supervisor = createSupervisor(spec, { host, clock, random: createRandom(seed), onEvent: (event) => events.push(event) })
+  const supervisorClock = new OffsetClock(clock)
+  let aheadMs = 0
+  const supervisor = createSupervisor(spec, {
+    host,
+    clock: supervisorClock,
+    random: createRandom(seed),
+    onEvent: (event) => events.push(event),
+  })
   const self = createObserver()
   const guest = await host.join('test', self.behaviour)
   const context = self.context()
@@ -99,6 +114,10 @@ async function play(
     async kill(actor) {
       supervisor.incarnation(actor)?.kill('killed', 'test')
       await supervisor.incarnation(actor)?.exit
+    },
+    advanceSupervisor(ms) {
+      aheadMs += ms
+      supervisorClock.set({ wallMs: aheadMs, timersMs: aheadMs })
     },
   })
   await supervisor.stop()

@@ -4,7 +4,7 @@ import { sleep } from '../../src/base/clock.js'
 import { createRandom } from '../../src/base/random.js'
 import { checkTree, type SupervisorSpec, warnOfTree } from '../../src/kernel/supervision/child-spec.js'
 import type { SupervisionEvent, TreeNode } from '../../src/kernel/supervision/supervisor.js'
-import { inSim, onBothStages, type Stage, tree, worker } from './stages.js'
+import { hourMs, inSim, noRetry, onBothStages, type Stage, tree, worker } from './stages.js'
 
 const seed = Number(process.env['SEED'] ?? 1)
 t.comment(`replay with SEED=${seed}`)
@@ -85,6 +85,7 @@ onBothStages(
         .call('finish', {})
         .catch(() => {})
     await stage.until('p is back', () => stage.supervisor.tree().children[0]?.incarnation === 3 && states(stage)['p'] === 'running')
+    await stage.until('t has ended', () => told(stage, 'ended').some(({ name, incarnation }) => name === 't' && incarnation === 2))
     t.same(states(stage), { root: 'running', p: 'running', t: 'stopped', x: 'failed' }, 'who stops by itself has not failed')
     await stage.supervisor.restart('x')
     await stage.supervisor.restart('t')
@@ -113,8 +114,11 @@ onBothStages(t, 'who stops by itself again and again is started at once each tim
 
 const quick = { minMs: 20, maxMs: 100, jitter: 0, resetAfterMs: 10_000 }
 const failing: SupervisorSpec = tree(
-  [tree([worker('bad', {}, { config: {} }), worker('sibling')], { name: 'low', intensity: 2 }), tree([worker('good')], { name: 'other' })],
-  { intensity: 1, periodMs: 3_000, degradedRetry: quick },
+  [
+    tree([worker('bad', {}, { config: {} }), worker('sibling')], { name: 'low', intensity: 2, periodMs: hourMs }),
+    tree([worker('good')], { name: 'other' }),
+  ],
+  { intensity: 1, periodMs: hourMs, degradedRetry: quick },
 )
 
 onBothStages(
@@ -136,7 +140,7 @@ onBothStages(
       ['low', 'low'],
     )
     t.match(told(stage, 'degraded'), [
-      { name: 'low', supervisor: 'root', delayMs: 20, reason: { message: /more than 1 restarts within 3000 ms/ } },
+      { name: 'low', supervisor: 'root', delayMs: 20, reason: { message: /more than 1 restarts within 3600000 ms/ } },
     ])
     t.match(supervisor.tree(), { state: 'degraded', children: [{ name: 'low', degraded: { retries: 0 } }, { state: 'running' }] })
     t.equal(supervisor.tree().children[1]?.children[0]?.incarnation, 1, 'others go on')
@@ -145,6 +149,9 @@ onBothStages(
     for (let i = 0; i < 3; i++) await kill()
     await stage.until('a relapse', () => told(stage, 'degraded').length === 2)
     t.equal(told(stage, 'degraded')[1]?.delayMs, 20, 'a retry that failed waits')
+    await stage.until('it is tried once more', () => states(stage)['low'] === 'running')
+    t.same(told(stage, 'recovered'), [])
+    stage.advanceSupervisor(hourMs)
     await stage.until('recovered', () => told(stage, 'recovered').length > 0)
     t.same([...new Set(Object.values(states(stage)))], ['running'], 'after a period without another end')
     t.equal(told(stage, 'retrying').length, 2)
@@ -155,7 +162,12 @@ onBothStages(
   t,
   'a supervisor may degrade in place, and a restart by hand is a way back',
   tree([
-    tree([worker('bad', {}, { config: { initFails: true } }), worker('sibling')], { name: 'node', intensity: 1, onGiveUp: 'degrade' }),
+    tree([worker('bad', {}, { config: { initFails: true } }), worker('sibling')], {
+      name: 'node',
+      intensity: 1,
+      onGiveUp: 'degrade',
+      degradedRetry: noRetry,
+    }),
   ]),
   { unstarted: true },
   async (t, stage) => {

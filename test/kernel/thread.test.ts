@@ -9,6 +9,7 @@ import { createThreadHost } from '../../src/kernel/thread/host.js'
 import { createSystemClock } from '../../src/kernel/thread/platform.js'
 import type { EchoProtocol } from '../support/echo.js'
 import { createObserver } from '../support/observer.js'
+import { noRetry } from './stages.js'
 
 function createHost() {
   return createThreadHost({
@@ -187,10 +188,14 @@ t.test('a supervisor restarts a thread that is killed, that crashes, that hangs 
 })
 
 t.test('a supervisor that restarts too often gives up visibly, and what still runs goes on', async (t) => {
-  const { host, supervisor, event } = supervise(tree([worker('good'), worker('bad', { initFails: true })], { intensity: 2 }))
+  const { host, supervisor, event } = supervise(
+    tree([worker('good'), worker('bad', { initFails: true })], { intensity: 2, degradedRetry: noRetry }),
+  )
   const degraded = event('degraded', 'bad')
+  const running = event('running', 'good')
   await t.rejects(supervisor.start(), /gave up/)
   t.match((await degraded).reason?.message, /more than 2 restarts/)
+  await running
   t.match(
     supervisor.tree().children.map((child) => child.state),
     ['running', 'degraded'],
