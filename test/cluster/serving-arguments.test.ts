@@ -8,6 +8,7 @@ import t from 'tap'
 import { createPki } from '../../src/cluster/drivers/pki.js'
 import { httpListener } from '../../src/http/drivers/http.js'
 import { apiOf, startCluster, until } from '../support/cluster.js'
+import { watchTimers } from '../support/long-timers.js'
 
 t.setTimeout(120_000)
 
@@ -85,16 +86,18 @@ t.test('a cluster that is stopped says so for as long as it is told to, and serv
     nodes: 0,
     replicas: 1,
     disable: ['scheduler', 'controllers'],
-    kubeApiServer: { 'shutdown-delay-duration': '2s' },
+    kubeApiServer: { 'shutdown-delay-duration': '7m' },
   })
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
   t.equal((await api.request('GET', '/readyz')).status, 200)
+  const endDelay = watchTimers(t, 7 * 60_000)
   const stopped = cluster.stop()
-  await until('/readyz fails', async () => (await api.request('GET', '/readyz/shutdown')).status === 500, 1_900)
+  await until('/readyz fails', async () => (await api.request('GET', '/readyz/shutdown')).status === 500)
   t.equal((await api.request('GET', '/livez')).status, 200)
   const made = await api.request('POST', '/api/v1/namespaces/default/configmaps', { metadata: { name: 'late' } })
   t.equal(made.status, 201)
+  t.equal(endDelay(), 1, 'it waits for the configured time')
   await stopped
   await t.rejects(api.request('GET', '/livez'))
 })

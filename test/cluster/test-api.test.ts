@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { AuthenticationV1Api, CoreV1Api, KubeConfig } from '@kubernetes/client-node'
 import t from 'tap'
 import { createCluster } from '../../src/index.js'
+import { watchTimers } from '../support/long-timers.js'
 import { configMap, deployment, namesOf, podSpec, service, validatingWebhook, widget, widgetCrd } from '../support/manifests.js'
 
 t.setTimeout(300_000)
@@ -86,19 +87,25 @@ t.test('a timeout shows status, pods, events and finalizers', async (t) => {
   await cluster.apply([held, deployment('web', 1, podSpec({ nodeSelector: { disk: 'ssd' } }))])
   for await (const _ of client.watch('events', { fieldSelector: 'reason=FailedScheduling' })) break
   await cluster.waitFor('deploy/web', 'Available=False')
-  const short = { timeoutMs: 2_000 }
-  await Promise.all([
-    t.rejects(cluster.waitFor('deployment/web', 'Available', short), {
+  const options = { timeoutMs: 7 * 60_000 }
+  const expire = watchTimers(t, options.timeoutMs)
+  const rejected = Promise.all([
+    t.rejects(cluster.waitFor('deployment/web', 'Available', options), {
       code: 'WaitTimeout',
       message: /MinimumReplicasUnavailable.*Pods:.*Pending.*FailedScheduling/s,
     }),
     t.rejects(
-      cluster.waitFor('cm/base', (one) => one.status.done, short),
+      cluster.waitFor('cm/base', (one) => one.status.done, options),
       { message: /The predicate threw/ },
     ),
-    t.rejects(cluster.waitFor('cm/none', 'exists', short), { message: /does not exist in namespace "default"/ }),
-    t.rejects(cluster.delete(held, short), { code: 'WaitTimeout', message: /example.com\/hold/ }),
+    t.rejects(cluster.waitFor('cm/none', 'exists', options), { message: /does not exist in namespace "default"/ }),
+    t.rejects(cluster.delete(held, options), { code: 'WaitTimeout', message: /example.com\/hold/ }),
   ])
+  await cluster.waitFor(held, ({ metadata }) => metadata.deletionTimestamp)
+  // A checkpoint waits until the API server is idle, so each wait has read its object.
+  await cluster.checkpoint()
+  t.equal(expire(), 4)
+  await rejected
   t.match(await cluster.diagnostics(), /default\/web 0\/1 ready.*FailedScheduling/s)
 })
 
