@@ -8,8 +8,11 @@ import t from 'tap'
 import { openDataDir } from '../../src/cluster/drivers/data-dir.js'
 import { startOf } from '../../src/cluster/drivers/process-identity.js'
 import { leaveCluster } from '../../src/join/drivers/join.js'
+import { enterOwnNetwork } from '../support/own-network.js'
 import { troupe as run } from '../support/troupe.js'
 
+// A restored cluster needs the loopback addresses of its source, which another file's cluster could claim in between.
+await enterOwnNetwork()
 const root = mkdtempSync(join(tmpdir(), 'troupe-cli-files-'))
 const env = { TROUPE_STATE_DIR: join(root, 'state'), XDG_DATA_HOME: join(root, 'data') }
 const troupe = (...args) => run(args, env)

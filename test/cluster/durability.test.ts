@@ -7,8 +7,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { type Api, apiOf, until } from '../support/cluster.js'
+import { enterOwnNetwork } from '../support/own-network.js'
 import { familyOf, processes, type Running, startTroupe, survivors } from '../support/troupe.js'
 
+// The second run needs the port and loopback addresses of the first, which another file's cluster could claim in between.
+await enterOwnNetwork()
 t.setTimeout(290_000)
 
 const home = mkdtempSync(join(tmpdir(), 'troupe-durability-'))
