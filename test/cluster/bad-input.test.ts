@@ -32,6 +32,10 @@ t.test('bad input', async (t) => {
     const [namespaces = [], made = []] = (await everything()) as { metadata: { name: string } }[][]
     return namespaces.length >= 4 && made.filter(({ metadata }) => metadata.name === 'kube-root-ca.crt').length === namespaces.length
   })
+  // The rules of `view` reach `admin` last.
+  await until('the aggregated roles are complete', async () =>
+    (await api.request('GET', '/apis/rbac.authorization.k8s.io/v1/clusterroles/admin')).text.includes('pods/log'),
+  )
   const before = await everything()
   type Refused = (answer: Answer, status: number, reason: string, message: RegExp, name: string) => void
   const refusing =

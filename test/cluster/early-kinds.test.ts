@@ -23,7 +23,7 @@ t.test('signers, groups of Pods and migrations do their work where they are serv
   })
   const { ok } = shellFor(cluster.kubeconfigPath)
   t.match(
-    await ok('get clustertrustbundles'),
+    await until('the bundle is published', async () => (await ok('get clustertrustbundles')) || undefined),
     /NAME +SIGNERNAME\nkubernetes.io:kube-apiserver-serving:\w+ +kubernetes.io\/kube-apiserver-serving\n/,
   )
 

@@ -1,7 +1,7 @@
 /** A start that fails or is interrupted leaves nothing that blocks the next one or keeps running. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -83,10 +83,12 @@ await t.test('a kill during the first writes does not block the next start', asy
   await starts(t, early)
 
   const dataDir = join(root, 'killed')
-  const killed = startTroupe(up(dataDir), env)
-  await until('the store is being created', () => existsSync(join(dataDir, 'store-1')))
-  killed.child.kill('SIGKILL')
-  await killed.exited
+  // It kills itself, because a signal from here could arrive after the start has finished.
+  const program = `const { createCluster } = await import('${import.meta.resolve('../../src/index.js')}')
+    const { existsSync } = await import('node:fs')
+    const options = JSON.parse(process.argv[1])
+    await createCluster(options, () => existsSync(options.dataDir + '/store-1') && process.kill(process.pid, 'SIGKILL'))`
+  t.equal(spawnSync(process.execPath, ['--input-type=module', '-e', program, JSON.stringify({ ...small, dataDir })]).signal, 'SIGKILL')
   t.match(JSON.parse(readFileSync(join(dataDir, 'state.json'), 'utf8')), { founding: true })
   // As if each replica had been killed between creating its log and writing to it.
   const [segment] = readdirSync(join(early, 'store-1')).sort()

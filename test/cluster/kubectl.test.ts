@@ -186,6 +186,7 @@ t.test('kubectl on a cluster of processes', { skip: noKubectl() }, async (t) => 
   await t.test('namespaces and delete', async (t) => {
     t.match(await ok(['create', 'namespace', 'brief']), /namespace\/brief created/)
     await ok(['create', 'configmap', 'inside', '-n', 'brief', '--from-literal=a=b'])
+    await until('the namespace has its ServiceAccount', () => ok(['get', 'serviceaccount', 'default', '-n', 'brief']))
     const soon = '--overrides={"spec":{"terminationGracePeriodSeconds":1}}'
     await ok(['run', 'sleeper', '-n', 'brief', '--image=busybox', soon, '--', 'sleep', '1000'])
     t.match(await ok(['delete', 'namespace', 'brief', '--timeout=120s']), /namespace "brief" deleted/)

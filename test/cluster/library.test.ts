@@ -60,7 +60,8 @@ t.test('events and kills', async (t) => {
   const cluster = await startCluster(t, small)
   const events: ClusterEvent[] = []
   const reading = (async () => {
-    for await (const event of cluster.events) events.push(event)
+    // Controllers are activated and released at any time.
+    for await (const event of cluster.events) if (event.type !== 'activated' && event.type !== 'dormant') events.push(event)
   })()
   await cluster.kill('scheduler')
   await until('it runs again', () => events.some(({ type }) => type === 'running'))

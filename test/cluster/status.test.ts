@@ -56,7 +56,12 @@ t.test('a full disk, until space is freed', async (t) => {
   spawnSync('sh', ['-c', 'cat /dev/zero >filler'], { cwd: disk })
   await reports(t, cluster, /^data-directory: No space left on the disk of .*disk\/data/)
   const write = (i: number) => cluster.client.create(configMap(`large-${i}`, 'x'.repeat(900_000)), { timeoutMs: 3_000 })
-  for (let i = 0; await write(i).catch(() => false); i++);
+  // A write that only timed out may never have reached the store.
+  let writes = 0
+  await until('two replicas fail', async () => {
+    await write(writes++).catch(() => {})
+    return new Set(cluster.crashes().map(({ actor }) => actor)).size > 1
+  })
   await reports(t, cluster, /^store: No quorum/, /^store-\d: .*ENOSPC/)
   t.equal((await cluster.status()).state, 'degraded')
   rmSync(join(disk, 'filler'))
@@ -108,10 +113,8 @@ t.test('faults, an alarm and deleted files', async (t) => {
   rmSync(join(cluster.dataDir, 'store-3'), { recursive: true })
   await reports(t, cluster, /^data-directory: Files were deleted .*: store-3/)
   await cluster.kill('store-3')
-  // Until its successor has opened the new directory, deleting that would crash it.
-  await until('store-3 runs again', async () =>
-    (await cluster.actors()).some(({ name, state, restarts }) => name === 'store-3' && state === 'running' && restarts > 0),
-  )
+  // It restarts twice: to ask for admission, and with a new log. Until it has caught up, deleting its directory could crash it.
+  await until('store-3 has caught up', async () => (await cluster.store.status()).replicas.every(({ lag }) => lag === 0))
   await recovers(t, cluster)
   rmSync(cluster.dataDir, { recursive: true })
   await reports(t, cluster, /^data-directory: .* was deleted/)
