@@ -24,7 +24,10 @@ t.test('heal works without the API server and outlasts a restart; logs show a cr
   await sh(`kubectl wait --timeout=60s --for=jsonpath='{.status.conditions[1].reason}'=Healed chaosplan/outage`)
 
   const following = sh('troupe logs store-1 -f')
-  await sh('echo "{name: torn, duration: 1s, steps: [{fault: {type: disk-torn-write, actors: store-1}, for: 500ms}]}" >plan.yaml')
+  // Several rounds, because on a slow machine no write may reach the disk during one of them.
+  await sh(
+    'echo "{name: torn, duration: 5s, steps: [{fault: {type: disk-torn-write, actors: store-1}, for: 500ms, every: 2s}]}" >plan.yaml',
+  )
   t.match((await sh('troupe chaos run plan.yaml --junit out.xml >&2; cat out.xml')).stdout, /<testsuite name="torn" tests="2" failures="0"/)
   t.match((await sh('troupe events --json --tail 1 store-1')).stdout, /^\{"kind":"event".*"type":"running".*\n$/)
   t.match((await sh('! troupe logs typo')).stderr, /No actor is named "typo"/)

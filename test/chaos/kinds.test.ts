@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import t, { type Test } from 'tap'
 import { faultTypes as allTypes, catalogue, type FaultType } from '../../src/chaos/catalogue.js'
+import { internals } from '../../src/cluster/cluster.js'
 import type { Cluster } from '../../src/index.js'
 import { type Answer, type Api, apiOf, startCluster, until } from '../support/cluster.js'
 
@@ -24,8 +25,8 @@ interface Bench {
   /** A write as 'tester': the status, or why there is none. */
   write(name?: string): Promise<Answer | string>
   names(query?: string): Promise<string[]>
-  /** A fault in force; heal() resolves with how often it acted. */
-  inject(fault: object): Promise<{ heal(): Promise<number> }>
+  /** A fault in force; heal() resolves with how often it acted. hits() is the last count reported: 0, 1, 2, 4, 8 and so on. */
+  inject(fault: object): Promise<{ heal(): Promise<number>; hits(): number }>
   incarnation(name: string): Promise<number>
   lastExit(name: string): Promise<string>
   /** Runs again, as a later incarnation. */
@@ -97,8 +98,9 @@ const damaging = (type: FaultType, victim: string, anew: boolean) => async (b: B
   const before = await b.incarnation(victim)
   const memberId = async () => (await b.cluster.store.members()).find(({ name }) => name === victim)?.id
   const member = await memberId()
-  const { heal } = await b.inject({ type, actors: victim })
-  for (let i = 0; i < 8; i++) await b.write()
+  const { heal, hits } = await b.inject({ type, actors: victim })
+  // A write needs only a majority, so the victim can lag behind.
+  await until('the victim has made 8 appends', () => b.write().then(() => hits() >= 8))
   b.t.ok((await heal()) > 0, 'it acted')
   await b.cluster.kill(victim).catch(() => {})
   await until('it starts again', async () => (await b.incarnation(victim)) > before)
@@ -187,14 +189,14 @@ const live: Readonly<Record<FaultType, (b: Bench) => Promise<void>>> = {
     b.t.equal(await heal(), 1)
   },
   async 'api-bookmark-withheld'(b) {
-    const { heal } = await b.inject({ type: 'api-bookmark-withheld', requests: mine })
-    // Bookmarks come once a minute, and a minute is soon over for who is this fast.
-    const drift = await b.inject({ type: 'clock-drift', actors: 'apiserver', rate: 100 })
+    const { heal, hits } = await b.inject({ type: 'api-bookmark-withheld', requests: mine })
     // The bookmark that ends initial events is told in any case.
     const { metadata } = (await b.api.request('GET', configMaps)).body as { metadata: { resourceVersion: string } }
+    // Bookmarks come once a minute, and a minute is soon over for who is this fast.
+    const drift = await b.inject({ type: 'clock-drift', actors: 'apiserver', rate: 100 })
     const open = await watch(b.api, `&allowWatchBookmarks=true&resourceVersion=${metadata.resourceVersion}`)
     const bookmarks = () => open.events.filter(({ type }) => type === 'BOOKMARK').length
-    await new Promise((resolve) => setTimeout(resolve, 4 * silentMs))
+    await until('two bookmarks were due', () => hits() >= 2)
     const before = bookmarks()
     b.t.ok((await heal()) > 0, 'it acted')
     b.t.equal(before, 0, 'none was told')
@@ -311,6 +313,8 @@ t.test('every kind, on live threads', async (t) => {
   const api = apiOf(cluster.kubeconfig)
   t.teardown(async () => api.close())
   let written = 0
+  const hits = new Map<string, number>()
+  internals.get(cluster)?.host.onFaultHit(({ id, count }) => hits.set(id, count))
   const actor = async (name: string) => (await cluster.actors()).find((one) => one.name === name)
   const withRole = (role: string) =>
     until(`a ${role}`, async () => {
@@ -336,7 +340,7 @@ t.test('every kind, on live threads', async (t) => {
       ),
     async inject(fault) {
       const { id } = await cluster.chaos.inject(fault)
-      return { heal: () => cluster.chaos.heal(id) }
+      return { heal: () => cluster.chaos.heal(id), hits: () => hits.get(id) ?? 0 }
     },
     incarnation,
     lastExit: async (name) => (await actor(name))?.lastExit ?? '',

@@ -56,7 +56,8 @@ test('container-kill ends the process, and the container restarts', async (t) =>
 test('pod-failure keeps the process down until it is healed', async (t) => {
   const { id } = await chaos.inject({ type: 'pod-failure', ...named('failed') })
   await waitFor('failed', ({ status }) => /pod-failure/.test(status.containerStatuses[0].state.waiting?.message))
-  t.notOk(isAlive(failed))
+  // The runtime reports the exit of the wrapper, which can precede that of its child.
+  await t.resolves(ended(failed))
   await chaos.heal(id)
   await waitFor('failed', 'Ready')
 })

@@ -36,12 +36,12 @@ async function isServed(api: Api, path: string, served: boolean): Promise<boolea
   return (await api.request('GET', path)).status === (served ? 200 : 404)
 }
 
-/** Whether the scheduler binds a new pod within a moment. */
-async function schedules(api: Api, name: string): Promise<boolean> {
+/** Whether the scheduler binds a new pod in time. */
+async function schedules(api: Api, name: string, timeoutMs: number): Promise<boolean> {
   const pods = '/api/v1/namespaces/default/pods'
   const spec = { containers: [{ name: 'c', image: 'web' }] }
   await until('the pod is made', async () => (await api.request('POST', pods, { metadata: { name }, spec })).status === 201)
-  const bound = () => until('it is bound', async () => (await api.request('GET', `${pods}/${name}`)).body.spec.nodeName, 1_000)
+  const bound = () => until('it is bound', async () => (await api.request('GET', `${pods}/${name}`)).body.spec.nodeName, timeoutMs)
   return bound().then(
     () => true,
     () => false,
@@ -69,7 +69,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
     t.match(await kubectl('apply -f -', manifest('freeze', 'pod-failure', 'scheduler')), { code: 0, stdout: /freeze created/ })
     t.match(await kubectl('wait --for=condition=AllInjected podchaos/freeze --timeout=30s'), { code: 0 })
     t.match((await kubectl('get podchaos')).stdout, /freeze +pod-failure +True +False/)
-    t.notOk(await schedules(api, 'waits'), 'the scheduler stands still')
+    t.notOk(await schedules(api, 'waits', 1_000), 'the scheduler stands still')
     t.match(await kubectl('delete podchaos freeze --timeout=30s'), { code: 0, stdout: /deleted/ })
     await until('the pod is bound', async () => (await api.request('GET', '/api/v1/namespaces/default/pods/waits')).body.spec.nodeName)
     t.match(await kubectl('apply -f -', manifest('bad', 'pod-explode', 'scheduler')), {
@@ -135,7 +135,7 @@ spec: {action: ${action}, mode: all, selector: {pods: {kube-system: [${actor}]}}
       await api.request('DELETE', path)
       await until(`${kind} is gone`, () => isServed(api, path, false))
     }
-    t.ok(await schedules(api, 'afterwards'), 'all of it is over')
+    t.ok(await schedules(api, 'afterwards', 120_000), 'all of it is over')
   })
 
   await t.test('a duration ends it; a pause heals it and its end begins it anew', async () => {

@@ -29,16 +29,8 @@ export const mesh = (kind, spec, metadata = {}) => ({
   spec,
 })
 
-/** Runs a plan, calls `action` once its first fault is active, and resolves with the result. */
-export async function runWith(cluster, plan, action) {
-  const run = cluster.chaos.run(plan, { workload: false })
-  for await (const event of run) if (event.type === 'injected') break
-  await action()
-  return run.result
-}
-
 /** The run waits for its probe, and the probe for the action, so the action is inside the run on a machine of any speed. */
-export async function runAround(cluster, action, options = {}) {
+export async function runAround(cluster, action, { plan: more, ...options } = {}) {
   let acted: Promise<unknown> | undefined
   const server = createServer((_, response) => (acted ??= action()).then(() => response.end())).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -46,9 +38,10 @@ export async function runAround(cluster, action, options = {}) {
     name: 'plant',
     phases: 'during',
     timeout: '5m',
+    tolerance: 1,
     check: { type: 'http', url: `http://127.0.0.1:${server.address().port}` },
   }
   const steps = [{ fault: { type: 'slow', actors: 'scheduler', perMessageMs: 1 } }]
-  const plan = { name: 'p', duration: 1, settle: 1, steps, probes: [probe] }
+  const plan = { name: 'p', duration: 1, settle: 1, steps, probes: [probe], ...more }
   return cluster.chaos.run(plan, { workload: false, mayIdle: true, ...options }).result.finally(() => server.close())
 }

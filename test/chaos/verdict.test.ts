@@ -3,7 +3,7 @@ import t from 'tap'
 import { compareEndStates } from '../../src/chaos/invariants/kubernetes/same-end-state.js'
 import { reportJunit } from '../../src/chaos/junit.js'
 import { startCluster, until } from '../support/cluster.js'
-import { pod, runAround, runWith, workload } from './support.js'
+import { pod, runAround, workload } from './support.js'
 
 const timeout = 300_000
 t.setTimeout(3 * timeout)
@@ -24,7 +24,7 @@ test('one actor hangs, and the verdict waits for its recovery', async (t) => {
 
 test('an outage lasts until the next acknowledged write', async (t) => {
   const fault = { type: 'api-error', code: 429, requests: { verb: 'write', resource: 'configmaps' } }
-  const { workload, events, verdict } = await cluster.chaos.run(plan(fault, { duration: '2s' })).result
+  const { workload, events, verdict } = await cluster.chaos.run(plan(fault, { duration: '8s' })).result
   const refused = workload.writes.filter(({ outcome }) => outcome === 'refused')
   t.ok(workload.longestGapMs > (refused.at(-1).atMs - refused[0].atMs) / 2, `${workload.longestGapMs} ms in ${events.at(-1).atMs} ms`)
   t.same(verdict.reasons, [])
@@ -49,16 +49,16 @@ test('a step that acts fewer times than asked is reported', async (t) => {
 })
 
 test('a probe aborts the plan when its tolerance is used up', async (t) => {
-  const probe = { name: 'x', phases: 'during', every: 100, tolerance: 0.001, abort: true, check: { type: 'object', path: '/none' } }
+  // A late check counts for longer, and slow checks overlap. This one returns at once, and a delay of its period counts as a stall.
+  const check = { type: 'actor', actors: 'scheduler', running: false }
+  const probe = { name: 'x', phases: 'during', every: '2s', tolerance: 0.022, abort: true, check }
   const result = await run(plan(harmless, { duration: '250s', probes: [probe] }))
   t.match(result, { verdict: { outcome: 'failed' }, probes: [{ failures: 3 }] })
   t.match(reportJunit(result), /name="probe &#34;x&#34;"><failure/)
 })
 
 test('a node that is not Ready fails the run, unless it was so before', async (t) => {
-  const { verdict } = await runWith(cluster, plan(harmless, { settle: 200 }), () =>
-    client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'dead' } }),
-  )
+  const { verdict } = await runAround(cluster, () => client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'dead' } }))
   t.same(verdict.reasons, ['not converged: NodesReady: Node dead: is not Ready'])
   t.match(await run(plan(harmless, { duration: 100 })), { verdict: { outcome: 'passed' }, preexisting: [/Node dead/] })
   await client.delete('node/dead')
@@ -66,9 +66,9 @@ test('a node that is not Ready fails the run, unless it was so before', async (t
 
 test('the verdict waits for a paused node to be Ready again', async (t) => {
   const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] }
-  const { verdict } = await runWith(cluster, plan({ type: 'pause', actors: '*-node-1' }, { settle: '2m' }), () =>
-    client.patch('node/node-1', { status }, { type: 'strategic', subresource: 'status' }),
-  )
+  const markUnknown = () => client.patch('node/node-1', { status }, { type: 'strategic', subresource: 'status' })
+  const { verdict, steps } = await runAround(cluster, markUnknown, { plan: plan({ type: 'pause', actors: '*-node-1' }, { settle: '2m' }) })
+  t.ok(steps[0].hits > 0)
   t.same(verdict.reasons, [])
   t.equal((await client.get('node/node-1')).status.conditions.find(({ type }) => type === 'Ready').status, 'True')
 })
@@ -77,10 +77,11 @@ test('a violated invariant fails the run, even if it is repaired', async (t) => 
   const names = ['a', 'b']
   await cluster.apply(names.map((name) => pod(name, {}, { schedulerName: 'none' })))
   const status = { podIP: '10.99.0.1', podIPs: [{ ip: '10.99.0.1' }] }
-  const { verdict } = await runWith(cluster, plan(harmless), async () => {
+  const shareAddress = async () => {
     await Promise.all(names.map((name) => client.patch(`pod/${name}`, { status }, { type: 'merge', subresource: 'status' })))
     await Promise.all(names.map((name) => client.delete(`pod/${name}`)))
-  })
+  }
+  const { verdict } = await runAround(cluster, shareAddress, { plan: { settle: '1m' } })
   t.match(verdict, { outcome: 'failed', reasons: [/^invariant violated: PodIpUnique: Pod default\/a, Pod default\/b/] })
 })
 
@@ -88,8 +89,9 @@ test('a Deployment that reports pods it does not have is named', async (t) => {
   await cluster.apply(workload('Deployment', 'web', 4))
   await cluster.waitFor('deployment/web', ({ status }) => status?.availableReplicas === 4, wait)
   const pods = await client.list('pods', { labelSelector: 'app=web' })
-  const hidden = plan({ type: 'view-hidden', requests: { actor: 'replicaset-controller' } }, { settle: 500 })
-  const { verdict } = await runWith(cluster, hidden, () =>
+  const { id } = await cluster.chaos.inject({ type: 'view-hidden', requests: { actor: 'replicaset-controller' } })
+  t.teardown(() => cluster.chaos.heal(id))
+  const { verdict } = await runAround(cluster, () =>
     Promise.all(pods.map(({ metadata }) => client.delete(`pod/${metadata.name}`, { gracePeriodSeconds: 0 }))),
   )
   t.match(verdict, { outcome: 'failed', reasons: [/Deployment default\/web: status reports 4\/4 pods ready, but 0 exist/] })

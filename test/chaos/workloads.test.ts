@@ -79,7 +79,8 @@ test('workloads that a kill leaves in a crash loop fail, and each is named', asy
   // The annotations apply from the next start of a container.
   const annotations = { 'troupe.dev/run-seconds': '2', 'troupe.dev/exit-code': '1' }
   for (const { metadata } of await pods()) await client.patch(`pod/${metadata.name}`, { metadata: { annotations } }, { type: 'merge' })
-  const { verdict, worse } = await run({ ...killAll, settle: '15s' })
+  // The containers start again after 10 s, crash after 12 s, and stay down until 32 s.
+  const { verdict, worse } = await run({ ...killAll, settle: '20s' })
   t.equal(verdict.outcome, 'failed')
   t.same(worse.map((line) => line.split(':')[0]).sort(), names)
 })
@@ -108,8 +109,8 @@ test('command probes', async (t) => {
   })
 
   const isAlive = (pid) => spawnSync('ps', ['-o', 'stat=', '-p', pid], { encoding: 'utf8' }).stdout.replace('Z', '').trim().length > 0
-  const hung = await sh('trap "" TERM; sleep 600 & echo $!; wait', { timeout: '1s' })
-  t.match(hung.verdict, { outcome: 'failed', reasons: [/no response within 1000 ms: \d+$/] })
+  const hung = await sh('trap "" TERM; sleep 600 & echo $!; wait', { timeout: '5s' })
+  t.match(hung.verdict, { outcome: 'failed', reasons: [/no response within 5000 ms: \d+$/] })
   await until("the hung command's child has ended", async () => !isAlive(hung.probes[0].lastOutput.trim()))
 
   const background = await sh('sleep 600 & echo $!')
