@@ -51,9 +51,10 @@ t.test('the operator can be listed, paused, killed and traced, and an abort ends
   const hunting = hunt({ ...small, workload: [{ wait: 'widget/never', for: 'exists' }], signal: stop.signal, setup }).catch(
     (error) => error,
   )
-  const pidOf = async () => (await cluster?.actors())?.find(({ name }) => name === 'operator')?.details?.pid
-  await until('the operator runs', pidOf)
-  const pid = await pidOf()
+  const operator = async () => (await cluster?.actors())?.find(({ name }) => name === 'operator')
+  const pidOf = async () => (await operator())?.details?.pid
+  const pid = await until('the operator runs', pidOf)
+  const { incarnation } = await operator()
   const isStopped = () => execFileSync('ps', ['-o', 'stat=', '-p', pid]).includes('T')
   const { id } = await cluster.chaos.inject({ type: 'pause', actors: ['operator'] })
   await until('the process is stopped', isStopped)
@@ -62,8 +63,10 @@ t.test('the operator can be listed, paused, killed and traced, and an abort ends
 
   const trace = cluster.trace({ signal: stop.signal })
   await cluster.kill('operator')
-  for await (const record of trace) if (['"operator', '"apiserver', 'open'].every((word) => JSON.stringify(record).includes(word))) break
-  const next = await pidOf()
+  // The first process can still be sending its start-up requests.
+  for await (const { actor, incarnation: sender, peer, method } of trace)
+    if (actor === 'operator' && sender > incarnation && peer === 'apiserver' && method === 'open') break
+  const next = await until('its pid is reported', pidOf)
   t.ok(next > 0 && next !== pid, 'a new process sends requests')
   stop.abort()
   t.equal((await hunting).code, 'Aborted')
