@@ -6,9 +6,11 @@ import { join } from 'node:path'
 import { buildSync } from 'esbuild'
 
 export const operators = join(import.meta.dirname, '../../../test/hunt/operators')
-export const python = ['python3', '-S', join(operators, 'widget.py')]
+/** The interpreter itself. `python3` can be a version manager's script, which costs as much as the operator on every start. */
+export const interpreter = spawnSync('python3', ['-c', 'import sys; print(sys.executable)'], { encoding: 'utf8' }).stdout?.trim()
+export const python = [interpreter, '-S', join(operators, 'widget.py')]
 export const needsPython = {
-  skip: spawnSync('python3', ['-V']).status !== 0 && 'Python is missing: apt-get install python3',
+  skip: !interpreter && 'Python is missing: apt-get install python3',
   timeout: 600_000,
 }
 
@@ -17,13 +19,15 @@ export function nodeOperator(): string[] {
   const dir = mkdtempSync(join(tmpdir(), 'troupe-widget-'))
   process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
   const outfile = join(dir, 'widget.cjs')
-  buildSync({ entryPoints: [join(operators, 'widget.mjs')], outfile, bundle: true, platform: 'node', logLevel: 'error' })
+  buildSync({ entryPoints: [join(operators, 'widget.mjs')], outfile, bundle: true, minify: true, platform: 'node', logLevel: 'error' })
   return [process.execPath, outfile]
 }
 
 export const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'demo' } }
 export const workload = [{ apply: widget }, { wait: 'widget/demo', for: 'Ready' }, { delete: 'widget/demo' }, { apply: widget }]
-export const base = { manifests: join(operators, 'crd.yaml'), workload, settleMs: 160, recoveryMs: 300 }
+/** Node parses these certificates on every start, and the operator trusts only its kubeconfig's. */
+const env = { NODE_EXTRA_CA_CERTS: '' }
+export const base = { manifests: join(operators, 'crd.yaml'), env, workload, settleMs: 160, recoveryMs: 300 }
 
 /** `steps` is how much of the workload the bug needs. */
 export const plantedBugs = [

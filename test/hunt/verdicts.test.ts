@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { hunt, textReport } from '../../src/hunt/drivers/hunt.js'
 import { decide } from '../../src/hunt/verdict.js'
-import { needsPython, operators } from './fixtures.js'
+import { interpreter, needsPython, operators } from './fixtures.js'
 
 t.setTimeout(1_200_000)
 const source = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'source' } }
@@ -12,7 +12,7 @@ const needsLinux = { skip: needsPython.skip || (process.platform !== 'linux' && 
 
 function test(title, behaviour, check, options = {}, needs = {}) {
   t.test(title, { ...needsPython, ...needs }, async (t) => {
-    const command = ['python3', '-S', join(operators, 'mirror.py'), behaviour, t.testdir()]
+    const command = [interpreter, '-S', join(operators, 'mirror.py'), behaviour, t.testdir()]
     const plan = { kind: 'HuntPlan', point }
     const result = await hunt({ command, workload: [{ apply: source }], plan, settleMs: 160, recoveryMs: 200, ...options })
     check(t, textReport(result), result)

@@ -5,6 +5,7 @@ import json
 import os
 import ssl
 import sys
+import time
 from datetime import datetime
 
 BUG = sys.argv[1] if len(sys.argv) > 1 else None
@@ -53,6 +54,7 @@ def reconcile(widget):
     if ensure_secret(name, uid) or BUG != "half-created":
         call("POST", CONFIG_MAPS, {"metadata": {"name": name, "labels": {"widget": name}}}, tolerate=409)
     if BUG == "hot-loop":
+        time.sleep(0.05)
         call("PUT", f"{WIDGETS}/{name}/status", {**widget, "status": {"seen": datetime.utcnow().isoformat() + "Z"}})
     elif "status" not in widget and uid not in reported:
         if BUG == "dropped-conflict":
@@ -92,5 +94,7 @@ while True:
         list_and_watch()
     except (OSError, http.client.HTTPException) as error:
         print("listing again:", error, flush=True)
+        if "forbidden" in str(error):
+            time.sleep(0.1)
     requests.close()
     watches.close()
