@@ -13,6 +13,8 @@ export interface CriOptions {
 }
 
 export const retryMs = 100
+/** The pauses of retryWhileExiting() double up to this, and add up to about twice as much. */
+const exitPauseMsMax = 10_240
 
 export class CriConnection {
   readonly channel: GrpcChannel
@@ -48,6 +50,21 @@ export class CriConnection {
       } catch (error) {
         if (codeOf(error) !== 'RuntimeDown' || this.#closed) throw error
         await sleep(retryMs)
+      }
+    }
+  }
+
+  /**
+   * When a container exits, containerd deletes its task first and updates its state afterwards. A stop or removal in between fails,
+   * although nothing is wrong. Repeats `attempt` after such a failure.
+   */
+  async retryWhileExiting<T>(attempt: () => Promise<T>): Promise<T> {
+    for (let pauseMs = 10; ; pauseMs *= 2) {
+      try {
+        return await attempt()
+      } catch (error) {
+        if (!/ttrpc: closed|is still running/.test(messageOf(error)) || pauseMs > exitPauseMsMax || this.#closed) throw error
+        await sleep(pauseMs)
       }
     }
   }

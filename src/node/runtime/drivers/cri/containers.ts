@@ -110,20 +110,22 @@ export class CriContainers {
 
   async stop(id: string, graceMs: number): Promise<void> {
     let deadline: number | undefined
-    await this.#cri.persist(async () => {
+    const attempt = async () => {
       // The grace period starts once the runtime can deliver the signal.
       if ((await this.refresh(id))?.state.type !== 'running') return
       deadline ??= performance.now() + graceMs
       const leftMs = Math.min(Math.max(0, deadline - performance.now()), 2 ** 30)
       await this.#cri.call('StopContainer', { id, timeout: Math.ceil(leftMs / 1000) }, leftMs + requestTimeoutMs).catch(ignoreNotFound)
-      await this.refresh(id)
-    })
+      // containerd also reports success when the task is gone and the exit is not recorded yet.
+      if ((await this.refresh(id))?.state.type === 'running') throw new Error(`container "${id}" is still running after it was stopped`)
+    }
+    await this.#cri.persist(() => this.#cri.retryWhileExiting(attempt))
   }
 
   async remove(id: string): Promise<void> {
     const entry = await this.refresh(id)
     if (!entry) return
-    await this.#cri.call('RemoveContainer', { id }).catch(ignoreNotFound)
+    await this.#cri.retryWhileExiting(() => this.#cri.call('RemoveContainer', { id })).catch(ignoreNotFound)
     this.#forget(id)
     await removeWithMounts(entry.directory)
   }

@@ -75,7 +75,7 @@ export class CriSandboxes {
     const entry = await this.get(id).catch(ignoreNotFound)
     if (!entry) return
     const stopOnce = async () => {
-      await this.#cri.call('StopPodSandbox', { id }).catch(ignoreNotFound)
+      await this.#cri.retryWhileExiting(() => this.#cri.call('StopPodSandbox', { id })).catch(ignoreNotFound)
       await unmountBelow(join(this.#cri.directory, entry.config.uid, id))
     }
     entry.stopped ??= stopOnce().catch((error: unknown) => {
@@ -94,7 +94,7 @@ export class CriSandboxes {
       removePodCgroup(uid)
       await removeWithMounts(join(this.#cri.directory, uid))
     }
-    await this.#cri.call('RemovePodSandbox', { id }).catch(ignoreNotFound)
+    await this.#cri.retryWhileExiting(() => this.#cri.call('RemovePodSandbox', { id })).catch(ignoreNotFound)
     this.#entries.delete(id)
   }
 
