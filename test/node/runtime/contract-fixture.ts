@@ -69,7 +69,8 @@ export async function logOf(id, options = {}) {
     signal: new AbortController().signal,
     ...options,
   })
-  return (await text(chunks)).replace(/^\S+ \S+ \S /gm, '').trim()
+  // A record tagged P is part of a line. containerd writes one when a rotation falls within a line.
+  return (await text(chunks)).replace(/\S+ \S+ (?:P ([^\n]*)\n|F ([^\n]*\n))/g, '$1$2').trim()
 }
 
 export const exitOf = (id) => events.find((container) => container.id === id && container.state.type === 'exited')?.state
