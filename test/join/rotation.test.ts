@@ -14,7 +14,8 @@ const cluster = await startCluster(t, {
   nodes: 0,
   runtime: 'sim',
   replicas: 1,
-  kubeControllerManager: { 'cluster-signing-duration': '20s' },
+  // A renewal may begin with only a tenth of this left, and must finish before the certificate expires.
+  kubeControllerManager: { 'cluster-signing-duration': '40s' },
 })
 const { server, token, caCertHash } = await cluster.tokens.create()
 const renewals = []

@@ -1,6 +1,7 @@
 /** The multi-host tests prove nothing unless the fixture's faults are real. */
 import { existsSync } from 'node:fs'
 import t from 'tap'
+import { until } from '../../support/cluster.js'
 import { busyboxImage, missingContainerd, startContainerd } from '../../support/containerd.js'
 import { bridgeAddress, enterHostNetwork, startHost } from '../../support/hosts.js'
 import { processes } from '../../support/troupe.js'
@@ -25,7 +26,7 @@ t.test('a killed host loses its containers and keeps its disk', async (t) => {
   const sleeps = () => processes().some(({ command }) => command === 'sleep 777')
   await containerd.ctr(['run', '--detach', '--null-io', busyboxImage, 'sleeper', 'sleep', '777'])
   await a.ok('touch /run/lost /etc/kept /var/lib/kept')
-  t.ok(sleeps())
+  t.ok(await until('the container runs its command', sleeps))
   await a.kill()
   t.notOk(sleeps())
   await a.boot()

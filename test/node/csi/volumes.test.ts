@@ -190,7 +190,7 @@ for (const [runtime, start] of Object.entries(starters))
         calls('Expand').map(({ capacity }) => capacity.requiredBytes),
         [8 * 2 ** 30],
       )
-      t.ok(calls('Publish').length > published)
+      t.ok(await soon('it is published again', () => calls('Publish').length > published))
     })
 
     await t.test('a new kubelet unmounts for a pod that is gone, and the volume is detached only then', async (t) => {

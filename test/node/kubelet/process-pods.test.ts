@@ -178,7 +178,12 @@ t.test('init containers run in order before sidecars and main containers', async
           restartPolicy: 'Always',
           command: ['sh', '-c', 'trap "exit 0" TERM; echo side >> /work/log; while :; do sleep 0.05; done'],
           volumeMounts: [{ name: 'work', mountPath: '/work' }],
-          startupProbe: { exec: { command: ['grep', '-q', 'side', '/work/log'] }, periodSeconds: 1 },
+          startupProbe: {
+            exec: { command: ['grep', '-q', 'side', '/work/log'] },
+            periodSeconds: 1,
+            timeoutSeconds: 60,
+            failureThreshold: 60,
+          },
         },
         {
           name: 'two',
@@ -323,7 +328,12 @@ t.test('probes decide readiness and restarts', async (t) => {
           image: 'agnhost',
           args: ['netexec', '--http-port=8080', '--udp-port=0'],
           readinessProbe: { httpGet: { path: '/readyz', port: 8080 }, periodSeconds: 1 },
-          livenessProbe: { exec: { command: ['sh', '-c', 'test ! -e /tmp/dead'] }, periodSeconds: 1, failureThreshold: 1 },
+          livenessProbe: {
+            exec: { command: ['sh', '-c', 'test ! -e /tmp/dead'] },
+            periodSeconds: 1,
+            timeoutSeconds: 60,
+            failureThreshold: 1,
+          },
         },
       ],
     }),

@@ -241,7 +241,7 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
     t.test('a terminal is one, has a size and passes the exit code', async (t) => {
       const id = await run(runtime, sandbox, containerConfig(directory, { command: ['sleep', '600'] }))
       const session = await runtime.exec(id, {
-        command: ['sh', '-c', 'test -t 0 && echo tty; read x; stty size; exit 5'],
+        command: ['sh', '-c', 'test -t 0 && echo tty; read x; until [ "$(stty size)" = "37 101" ]; do sleep 0.1; done; stty size; exit 5'],
         stdin: true,
         tty: true,
       })
@@ -254,7 +254,6 @@ for (const level of best === 'ns' ? (['ns', 'plain'] as const) : (['plain'] as c
         text += decode(item.bytes)
         if (text.includes('tty\r\n') && !text.includes('go')) {
           session.resize(101, 37)
-          await delay(150)
           await session.write(new TextEncoder().encode('go\n'))
         }
       }
