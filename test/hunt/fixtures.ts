@@ -25,9 +25,7 @@ export function nodeOperator(): string[] {
 
 export const widget = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'demo' } }
 export const workload = [{ apply: widget }, { wait: 'widget/demo', for: 'Ready' }, { delete: 'widget/demo' }, { apply: widget }]
-/** Node parses these certificates on every start, and the operator trusts only its kubeconfig's. */
-const env = { NODE_EXTRA_CA_CERTS: '' }
-export const base = { manifests: join(operators, 'crd.yaml'), env, workload, settleMs: 160, recoveryMs: 300 }
+export const base = { manifests: join(operators, 'crd.yaml'), workload, settleMs: 160, recoveryMs: 300 }
 
 /** `steps` is how much of the workload the bug needs. */
 export const plantedBugs = [

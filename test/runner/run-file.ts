@@ -46,8 +46,10 @@ function createCrashLog(): string {
 export async function runFile(root: string, file: string): Promise<FileResult> {
   const startedAt = performance.now()
   const crashLog = createCrashLog()
+  // Extra certificates add 0.1 s to every start of Node, and only the install test reaches a server outside this machine.
+  const certificates = file.startsWith('package/') ? {} : { NODE_EXTRA_CA_CERTS: undefined }
   const child = spawn(process.execPath, [join(root, `${file}.test.js`)], {
-    env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, TAP: '1', TROUPE_CRASH_LOG: crashLog },
+    env: { TAP_TIMEOUT: String(timeoutSeconds), ...process.env, ...certificates, TAP: '1', TROUPE_CRASH_LOG: crashLog },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: (timeoutSeconds + 60) * 1000,
     killSignal: 'SIGKILL',
