@@ -296,6 +296,8 @@ test('Raft shows the election after a click kills the leader, and a replica that
   await see(/\d behind/, region('Log'))
   await screenshot('raft')
   await click('Heal', region(follower))
+  // A transfer is abandoned if the follower does not catch up within an election timeout.
+  await until('it has caught up', async () => (await cluster.store.status()).replicas.every(({ lag }) => lag === 0))
   await click('Make leader', region(follower))
   await see(`Leader: ${follower}`)
 })

@@ -84,9 +84,11 @@ onBothStages(t, 'actors that wait for each other in a circle are told of', tree(
       },
     ],
   )
-  t.ok(
-    stage.host.waits().some(({ caller, callee }) => caller === 'test' && callee === 'a'),
-    'who waits on them is shown too',
+  // Each actor reports its own waits, so this one can arrive after the cycle.
+  await t.resolves(
+    stage.until('the caller outside the cycle is shown too', () =>
+      stage.host.waits().some(({ caller, callee }) => caller === 'test' && callee === 'a'),
+    ),
   )
   await stage.kill('b')
   await stage.until('it is over', () => stage.events.some(({ type }) => type === 'deadlock-over'))
