@@ -221,8 +221,6 @@ export async function testStreams(t, options: SystemOptions, exception: Exceptio
       t.same(await leftovers(system, before, ['sockets', 'logs', 'watches', 'threads']), [], 'no socket, log file, watch or thread is left')
       await system.control('end')
       t.same(await leftovers(system, before, ['pipes']), [], 'no pipe is left once the commands have exited')
-      // The socket helper of a pod exits after ten idle seconds, so only one round waits for that.
-      if (ending === 'client resets') t.same(await leftovers(system, before, ['helpers']), [], 'no socket helper is left')
       await system.control('arm')
       t.same(await system.crashes(), [], 'no actor crashed')
       t.same(system.processes(), processes, 'no process ended')

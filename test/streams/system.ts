@@ -1,5 +1,4 @@
 /** A cluster in a process of its own, with everything that serves streams, and what that process holds. */
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { globalAgent } from 'node:http'
@@ -204,14 +203,11 @@ export class System {
     const pids = this.processes()
     const files = pids.flatMap((pid) => readdirSync(`/proc/${pid}/fd`).map((fd) => describe(pid, fd)))
     const threads = pids.flatMap(threadNames)
-    const helpers = programsOf(this.process.pid).filter(({ command }) => command.endsWith('/socket-helper.js'))
-    const channels = helpers.map(({ pid }) => channelTo(pid))
     if (actors !== (await this.#activeActors())) return this.holdings()
     // A cluster keeps one spare thread, and starts it a second after the last actor. A second spare would be a leak.
     const expectedThreads = actors + Number(threads.some((name) => name.startsWith('spare ')))
     return {
-      sockets: withoutPools(pids, files).filter((file) => !channels.includes(file.split(' ')[0])),
-      helpers: helpers.length,
+      sockets: withoutPools(pids, files),
       logs: files.filter((file) => /\.log\b/.test(file)),
       watches: watches.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0),
       threads: threads.length - expectedThreads,
@@ -230,13 +226,6 @@ function withoutPools(pids: readonly number[], files: readonly string[]): string
     .map((file) => ({ file, ends: addresses.get(file.split(' ')[0]) ?? [] }))
   const own = new Set(sockets.map(({ ends }) => ends.join()))
   return sockets.filter(({ ends }) => ends.length === 0 || !own.has(ends.toReversed().join())).map(({ file, ends }) => `${file} ${ends}`)
-}
-
-/** The parent's end of a child's IPC channel. */
-function channelTo(pid: number): string {
-  const [, inode] = /\[(\d+)/.exec(describe(pid, '3')) ?? []
-  const [, peer] = new RegExp(` ${inode} +\\* +(\\d+)`).exec(execFileSync('ss', ['-Hxn'], { encoding: 'utf8' })) ?? []
-  return `socket:[${peer}]`
 }
 
 function threadNames(pid: number): string[] {
