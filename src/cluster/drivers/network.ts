@@ -29,7 +29,8 @@ export async function planAddresses(
   if (settings.runtime === 'oci') return keepRanges(withPodNetwork(settings), dataDir)
   const known = typeof state['loopback'] === 'number' ? state['loopback'] : undefined
   const restored = typeof state['restoredLoopback'] === 'number' ? state['restoredLoopback'] : undefined
-  const share = (await probePort('127.128.255.254', 0).catch(() => 0)) ? await claim(known, restored, warn) : undefined
+  const hasLoopbackRange = await probePort('127.128.255.254', 0, { reserves: false }).catch(() => false)
+  const share = hasLoopbackRange ? await claim(known, restored, warn) : undefined
   if (share) onClaim(share)
   const number = share?.number ?? known ?? restored ?? mappedShare
   await dataDir.writeState({ ...state, loopback: number })
